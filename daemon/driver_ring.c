@@ -17,6 +17,7 @@
 #include "replica/state.h"
 #include "sys/clock.h"
 #include "sys/log.h"
+#include "sys/machine.h"
 #include "sys/retire.h"
 
 enum {
@@ -55,6 +56,7 @@ driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
             {
                 .node_id = driver->node_id,
                 .boot_id = driver->config.boot_id,
+                .machine_id = mu_machine_read_id(),
                 .incarnation = driver->config.incarnation,
                 .nodelist = map->nodes,
                 .nodelist_count = map->nodes_count,

@@ -29,6 +29,7 @@ OWNERS: dict[str, set[str]] = {
     "links": {"links", "link_report", "link_lease"},
     "load_attributes": {"load_attributes"},
     "loads": {"loads"},
+    "machine": {"machine_id"},
     "membership": {"view", "gather"},
     "outbox": {"outbox", "client", "ticket_commit"},
     "outside_checks": {"outside_check"},

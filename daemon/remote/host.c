@@ -324,6 +324,7 @@ server_boot(struct host *host)
     struct mu_remote_event event = {
         .type = MU_REMOTE_EVENT_BOOT,
         .boot = {.boot_id = host->boot_id,
+                 .machine_id = mu_machine_read_id(),
                  .incarnation = mu_startup_generate_incarnation(),
                  .processors = mu_startup_count_processors(),
                  .release = PACKAGE_VERSION,

@@ -119,6 +119,7 @@ boot(struct mu_core *core, const struct mu_event_boot *event)
     mu_assert(event->incarnation != 0);
     core->node_id = event->node_id;
     core->boot_id = mu_arena_strdup(&core->boot_arena, event->boot_id);
+    core->machine_id = event->machine_id;
     core->incarnation = event->incarnation;
     core->feature_level =
         event->feature_level > 0 ? event->feature_level : MU_FEATURE_LEVEL;
@@ -250,6 +251,7 @@ consider(struct mu_core *core)
     mu_revocation_sync_and_report(core);
     mu_arming_update_guard(core);
     mu_lease_report_publish(core);
+    mu_machine_id_reconcile(core);
     mu_loads_send_if_due(core);
     mu_load_attributes_update_local(core);
     if (core->is_shutting && core->phase != MU_CORE_ENDED &&

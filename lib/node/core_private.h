@@ -22,6 +22,7 @@
 #include "node/links.h"
 #include "node/load_attributes.h"
 #include "node/loads.h"
+#include "node/machine_id.h"
 #include "node/membership.h"
 #include "node/outbox.h"
 #include "node/outside_check.h"
@@ -53,6 +54,7 @@ struct mu_core {
     struct mu_arena boot_arena;
     uint32_t node_id;
     const char *boot_id;
+    uint64_t machine_id;
     uint64_t incarnation;
     uint32_t feature_level;
     uint32_t processors;
@@ -75,6 +77,7 @@ struct mu_core {
     struct mu_core_storage storage;
     struct mu_core_fallback fallback;
     struct mu_core_membership membership;
+    struct mu_core_machine_id machine;
     struct mu_core_force force;
     struct mu_core_outbox outbox;
     struct mu_core_lease lease;

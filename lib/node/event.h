@@ -60,6 +60,7 @@ struct mu_node_id_name {
 struct mu_event_boot {
     uint32_t node_id;         /* Ours. */
     const char *boot_id;      /* Of the kernel, or MUSTER_BOOT_ID. */
+    uint64_t machine_id;      /* See machine_id.h. */
     uint64_t incarnation;     /* Random, drawn by the daemon at its start. */
     const struct mu_node_id_name *nodelist; /* Corosync's nodelist. */
     uint32_t nodelist_count;

@@ -66,6 +66,7 @@ mu_gather_hello(struct mu_core *core)
 {
     struct mu_body_hello hello = {
         .boot_id = core->boot_id,
+        .machine_id = core->machine_id,
         .feature_level = core->feature_level,
         .processors = core->processors,
         .is_hot = core->membership.is_hot,

@@ -103,11 +103,20 @@ on_closed(struct mu_core *core, struct mu_core_link *link, const struct mu_event
 static void
 on_welcome(struct mu_core *core, struct mu_core_link *link, const struct mu_link_welcome *welcome)
 {
+    const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
+
     if (welcome->version < MU_LINK_VERSION_MIN || welcome->version > MU_LINK_VERSION) {
         close_for_violation(core, link, "has chosen a protocol version that was not offered");
         return;
     }
+    if (node &&
+        mu_machine_id_is_substitute(&core->state, node, welcome->boot_id, welcome->machine_id)) {
+        mu_links_mark_lost(core, link, MU_LINK_CAUSE_CLOSED,
+                           mu_machine_id_describe_substitute(&core->scratch, node->name));
+        return;
+    }
     link->phase = MU_LINK_PHASE_WELCOMED;
+    link->machine_id = welcome->machine_id;
     mu_text_clean_to(link->boot_id, sizeof(link->boot_id), welcome->boot_id, MU_TEXT_LINE);
     mu_text_clean_to(link->release, sizeof(link->release), welcome->release, MU_TEXT_LINE);
     link->version = welcome->version;

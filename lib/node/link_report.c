@@ -31,6 +31,10 @@ unreported_change_find(const struct mu_core *core, const struct mu_core_link *li
         *ret_change = MU_LINK_NEWS_ARMED;
         return true;
     }
+    if (!link->is_leaving && mu_machine_id_is_unrecorded(&core->state, node, link->machine_id)) {
+        *ret_change = MU_LINK_NEWS_MACHINE;
+        return true;
+    }
     *ret_change = MU_LINK_NEWS_LEAVE;
     return link->is_leaving && node->state == MU_NODE_STATE_ACTIVE;
 }
@@ -73,6 +77,7 @@ body_make(struct mu_core *core)
                                       .node_id = link->node_id,
                                       .link = link->number,
                                       .boot_id = link->boot_id,
+                                      .machine_id = link->machine_id,
                                       .incarnation = link->incarnation,
                                       .previous = link->previous,
                                       .sequence = link->sequence,

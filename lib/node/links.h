@@ -64,6 +64,7 @@ struct mu_core_link {
 
     /* From WELCOME. */
     char boot_id[MU_NAME_SIZE_MAX];
+    uint64_t machine_id;
     char release[64];
     uint32_t version; /* The version of the link protocol. */
     uint64_t incarnation;

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "node/provisional.h"
 
-#include "base/array.h"
 #include "model/lease.h"
 #include "model/stateless.h"
 #include "node/core_private.h"
@@ -18,9 +17,7 @@ is_plain_pair(struct mu_core *core)
     const struct mu_config *config = core->state.config;
 
     return core->is_two_node && core->nodelist_count == 2 && config &&
-           mu_stateless_applies_to_all(config, core->wall_ms) &&
-           !MU_ANY(one, config->resources, config->resources_count,
-                   one->kind == MU_RESOURCE_PRIMITIVE && one->agent_class == MU_AGENT_FENCE) &&
+           mu_stateless_applies_to_all(config, core->wall_ms) && config->devices_count == 0 &&
            !mu_lease_read_policy(&core->scratch, config, core->wall_ms).is_on;
 }
 

@@ -1296,7 +1296,9 @@ mu_view_may_join(struct mu_core *core, const struct mu_core_hello *hello)
         mu_state_find_node(&core->state, hello->node_id);
 
     if (mu_gather_is_unsupported(core, hello->body.feature_level) ||
-        !mu_gather_may_count(core, hello)) {
+        !mu_gather_may_count(core, hello) ||
+        mu_machine_id_is_substitute(&core->state, node, hello->body.boot_id,
+                                    hello->body.machine_id)) {
         return false;
     }
     return !fence || !node || mu_fence_is_cancellable(&core->state, fence, &core->scratch) ||

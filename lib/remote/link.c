@@ -111,6 +111,10 @@ welcome_visit(struct mu_archive *archive, struct mu_link_welcome *welcome)
     mu_archive_u64(archive, &welcome->sequence);
     mu_archive_u32(archive, &welcome->processors);
     terms_visit(archive, &welcome->terms);
+    if (welcome->version >= MU_LINK_VERSION_MACHINE_ID &&
+        mu_archive_more(archive, welcome->machine_id != 0)) {
+        mu_archive_u64(archive, &welcome->machine_id);
+    }
     decode_fail_unless(archive, welcome->incarnation != 0 && *welcome->boot_id &&
                                     welcome->sequence < UINT64_MAX / 2);
 }

@@ -26,6 +26,7 @@ enum {
     MU_LINK_VERSION_OPEN_TIMEOUT = 2,
     MU_LINK_VERSION_HEALTH_CHECK = 2, /* A request can be a health check. */
     MU_LINK_VERSION_ADDRESSES = 2,    /* The node monitors the links of addresses. */
+    MU_LINK_VERSION_MACHINE_ID = 2,   /* A WELCOME can identify the machine. */
     MU_LINK_PORT = 3121,
     MU_LINK_SIZE_MAX = 4 << 20,        /* From an executor. */
     MU_LINK_REMOTE_SIZE_MAX = 1 << 20, /* From a remote daemon. */
@@ -81,6 +82,7 @@ struct mu_link_welcome {
     uint32_t version;    /* The version of this link. */
     const char *release; /* Of the daemon, for users. */
     const char *boot_id;
+    uint64_t machine_id; /* 0: unknown. */
     uint64_t incarnation;
     struct mu_link_number previous; /* The newest link on which this daemon got an operation. */
     uint64_t sequence;              /* The highest that it has received. */

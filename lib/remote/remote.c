@@ -105,6 +105,7 @@ boot_handle(struct mu_remote *remote, const struct mu_remote_boot *event)
     mu_assert(event->incarnation != 0);
     remote->is_booted = true;
     remote->boot_id = mu_arena_strdup(&remote->own, event->boot_id);
+    remote->machine_id = event->machine_id;
     remote->incarnation = event->incarnation;
     remote->processors = event->processors > 0 ? event->processors : 1;
     remote->release = mu_arena_strdup(&remote->own, event->release);
@@ -222,6 +223,7 @@ takeover_accept(struct mu_remote *remote, struct mu_remote_caller *caller,
                                           .welcome = {.version = version,
                                                       .release = remote->release,
                                                       .boot_id = remote->boot_id,
+                                                      .machine_id = remote->machine_id,
                                                       .incarnation = remote->incarnation,
                                                       .previous = remote->operations.link,
                                                       .sequence = remote->operations.sequence,

@@ -46,6 +46,7 @@ enum mu_remote_event_type {
 
 struct mu_remote_boot {
     const char *boot_id;
+    uint64_t machine_id;  /* 0: unknown. */
     uint64_t incarnation; /* Random, drawn at each start; not 0. */
     uint32_t processors;
     const char *release;

@@ -95,6 +95,7 @@ struct mu_remote {
     bool has_ended;
 
     const char *boot_id;
+    uint64_t machine_id;
     uint64_t incarnation;
     uint32_t processors;
     const char *release;

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "model/params.h"
 #include "replica/failure_record.h"
@@ -526,6 +527,8 @@ entry_apply(struct mu_apply *apply, const struct mu_body_link *entry)
                            &(struct mu_link_loss){.cause = entry->cause, .reason = entry->reason});
     } else if (entry->news == MU_LINK_NEWS_ARMED) {
         mu_apply_remote_watchdog_report(apply, node, entry->watchdog_ms);
+    } else if (entry->news == MU_LINK_NEWS_MACHINE) {
+        node->machine_id = entry->machine_id;
     } else if (node->state == MU_NODE_STATE_ACTIVE) {
         (void)mu_state_set_attribute(
             state, node, "shutdown",
@@ -540,9 +543,21 @@ mu_apply_link_reports(struct mu_apply *apply, const struct mu_body_links *body)
 {
     struct mu_state *state = apply->state;
     struct mu_state_member *member = mu_state_get_member(state, apply->sender_id);
+    struct mu_state_node *sender = mu_state_get_node(state, apply->sender_id);
+    const struct mu_body_link *machine =
+        MU_FIND(entry, body->entries, body->entries_count, entry->news == MU_LINK_NEWS_MACHINE);
 
     if (!member || member->incarnation != apply->sender_incarnation ||
         mu_state_level(state) < MU_FEATURE_RULES_0_3) {
+        return;
+    }
+    /* Release 0.3 cannot decode such a message. The sender repeats the other entries. */
+    if (machine && mu_state_level(state) < MU_FEATURE_MACHINE_ID) {
+        return;
+    }
+    /* A member without links sends its own ID too, so that promises no further message. */
+    if (machine && sender && machine->node_id == sender->id) {
+        sender->machine_id = machine->machine_id;
         return;
     }
     member->links_due_ms = state->time_ms + MU_REMOTES_HANG_MS;

@@ -274,6 +274,11 @@ level_settle(struct mu_state *state)
             state->nodes[i].is_confirmed_off = false;
         }
     }
+    if (mu_state_level(state) < MU_FEATURE_MACHINE_ID) {
+        for (uint32_t i = 0; i < state->nodes_count; i++) {
+            state->nodes[i].machine_id = 0;
+        }
+    }
     if (mu_state_level(state) < MU_FEATURE_FORMER_AGENT) {
         state->exempt_nodes_count = 0;
         state->agent_change_op_id = 0;

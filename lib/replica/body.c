@@ -50,8 +50,9 @@ mu_body_hello(struct mu_archive *archive, struct mu_body_hello *body)
     mu_archive_bool(archive, &body->is_hot);
     mu_archive_u64(archive, &body->state_epoch);
     mu_archive_u64(archive, &body->state_view);
-    mu_archive_u64(archive, &body->position);
-    /* Release 0.3 rejects a longer HELLO, but ignores the digest of a node without a state. */
+    /* Release 0.3 rejects a longer HELLO, but ignores the position and the digest of a node
+     * without a state. */
+    mu_archive_u64(archive, body->is_hot ? &body->position : &body->machine_id);
     _Static_assert(MU_MEMBERS_COUNT_MAX <= 8 * sizeof(body->live_nodes), "a bit for each voter");
     mu_archive_u64(archive, body->is_hot ? &body->digest_high : &body->live_nodes[1]);
     mu_archive_u64(archive, body->is_hot ? &body->digest_low : &body->live_nodes[0]);
@@ -310,7 +311,8 @@ mu_body_link_id(struct mu_archive *archive, struct mu_state_link *link)
 static void
 link_visit(struct mu_archive *archive, struct mu_body_link *entry)
 {
-    entry->news = (enum mu_link_news)mu_archive_enum(archive, entry->news, MU_LINK_NEWS_ARMED + 1);
+    entry->news =
+        (enum mu_link_news)mu_archive_enum(archive, entry->news, MU_LINK_NEWS_MACHINE + 1);
     mu_archive_u32(archive, &entry->node_id);
     mu_body_link_id(archive, &entry->link);
     if (entry->news == MU_LINK_NEWS_UP) {
@@ -323,6 +325,9 @@ link_visit(struct mu_archive *archive, struct mu_body_link *entry)
     }
     if (entry->news == MU_LINK_NEWS_UP || entry->news == MU_LINK_NEWS_ARMED) {
         mu_archive_i64(archive, &entry->watchdog_ms);
+    }
+    if (entry->news == MU_LINK_NEWS_MACHINE) {
+        mu_archive_u64(archive, &entry->machine_id);
     }
     if (entry->news == MU_LINK_NEWS_DOWN) {
         entry->cause = (enum mu_link_cause)mu_archive_enum(archive, entry->cause,

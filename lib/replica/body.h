@@ -36,6 +36,7 @@ struct mu_body_hello {
     uint64_t state_view;    /* With MU_HELLO_NO_QUORUM it is one without quorum:
                                of two the lower counts, and so the other one. */
     uint64_t position;
+    uint64_t machine_id;    /* Is sent only when not hot. Release 0.3 sends 0. */
     uint64_t digest_high;   /* Of the state; 0 when not hot. */
     uint64_t digest_low;
     uint64_t live_nodes[2]; /* When not hot: a bit for each entry of 'nodelist' that was not
@@ -180,6 +181,7 @@ enum mu_link_news {
     MU_LINK_NEWS_DOWN,  /* The link that stands in the state has ended. */
     MU_LINK_NEWS_LEAVE, /* The node's daemon asks to shut down. */
     MU_LINK_NEWS_ARMED, /* 'watchdog_ms' has changed. */
+    MU_LINK_NEWS_MACHINE, /* The ID of the node's machine, or, as the only entry, the sender's. */
 };
 
 /* Applying an entry twice is harmless. */
@@ -194,6 +196,7 @@ struct mu_body_link {
     uint32_t processors;           /* UP. */
     const char *version;           /* UP. */
     int64_t watchdog_ms;           /* UP, ARMED: the timeout of its watchdog; 0: not armed. */
+    uint64_t machine_id;           /* MACHINE. */
     enum mu_link_cause cause;      /* DOWN. */
     const char *reason;            /* DOWN: the cause and the remedy, for users. */
 };
@@ -265,11 +268,13 @@ void mu_body_zone(struct mu_archive *archive, struct mu_zone *zone);
 /* Visits at most MU_MEMBERS_COUNT_MAX node ids; a longer list fails the reader. */
 void mu_body_ids(struct mu_archive *archive, uint32_t *ids, uint32_t *count);
 
-/* Visits one action of a plan; shared with the state. */
 void mu_body_node_set(struct mu_archive *archive, struct mu_node_set *set);
+
+/* Visits one action of a plan; shared with the state. */
+void mu_body_action(struct mu_archive *archive, struct mu_state_action *action);
+
 /* Follows the actions that mu_body_action() has visited. */
 void mu_body_probe_sets(struct mu_archive *archive, struct mu_state_action *actions, uint32_t count);
-void mu_body_action(struct mu_archive *archive, struct mu_state_action *action);
 
 /* Encodes 'body' with 'visit' on 'arena'. */
 #define mu_body_encode(arena, visit, body)                                     \

@@ -79,6 +79,8 @@ enum {
     /* Probes of remote nodes are planned and recorded as sets of nodes, and all probes yield to
      * other operations. */
     MU_FEATURE_PROBE_SETS = 9,
+    /* The state records the machine of each node. */
+    MU_FEATURE_MACHINE_ID = 9,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

@@ -299,7 +299,8 @@ unfence_steps_make(const struct mu_state *state,
                    const struct mu_state_node *target, struct mu_arena *arena,
                    struct steps *steps)
 {
-    for (uint32_t i = 0; i < state->config->resources_count; i++) {
+    for (uint32_t k = 0; k < state->config->devices_count; k++) {
+        const uint32_t i = state->config->devices[k];
         const struct mu_params_context device = device_of(state, i);
 
         if (mu_device_is_enabled(state->config, i) &&

@@ -91,6 +91,7 @@ struct mu_state_node {
     enum mu_node_state state;
     uint64_t incarnation;   /* Of its newest daemon; 0: never seen. */
     const char *boot_id;    /* Of that daemon; empty when never seen. */
+    uint64_t machine_id;    /* See node/machine_id.h. */
     uint64_t joined_view;   /* Number of the view in which it joined. */
     int64_t since_ms;       /* Wall clock of the newest change of 'state'. */
     int64_t grace_until_ms; /* LOST_GRACE: cluster time at which it becomes

@@ -556,6 +556,9 @@ visit_additions_0_4(struct mu_archive *archive, struct mu_state *state, bool is_
             mu_archive_bool(archive, &state->nodes[i].is_confirmed_off);
         }
     }
+    for (uint32_t i = 0; (is_own || level >= MU_FEATURE_MACHINE_ID) && i < state->nodes_count; i++) {
+        mu_archive_u64(archive, &state->nodes[i].machine_id);
+    }
     for (uint32_t i = 0; (is_own || level >= MU_FEATURE_FENCE_CLIENT) && i < state->fences_count;
          i++) {
         mu_archive_u32(archive, &state->fences[i].origin_id);

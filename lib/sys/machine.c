@@ -8,8 +8,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
+#include "base/digest.h"
 #include "base/text.h"
 #include "sys/file_io.h"
+
+enum { ID_FILE_SIZE_MAX = 64 };
 
 /* The kernel gives its initial namespaces fixed inode numbers. */
 static const ino_t INITIAL_PID_NAMESPACE = 0xeffffffc;
@@ -48,6 +52,21 @@ mu_machine_boot_id(char ret_id[static MU_MACHINE_BOOT_ID_SIZE])
     ret_id[count] = '\0';
     ret_id[strcspn(ret_id, "\n")] = '\0';
     return true;
+}
+
+uint64_t
+mu_machine_read_id(void)
+{
+    static const char *const paths[] = {"/etc/machine-id", "/sys/class/dmi/id/product_uuid"};
+    char text[MU_COUNT(paths) * ID_FILE_SIZE_MAX];
+    size_t size = 0;
+
+    for (size_t i = 0; i < MU_COUNT(paths); i++) {
+        const ssize_t count = mu_file_read(paths[i], 0, text + size, ID_FILE_SIZE_MAX);
+
+        size += count > 0 ? (size_t)count : 0;
+    }
+    return size > 0 ? mu_digest_of(text, size).low : 0;
 }
 
 int

@@ -2,12 +2,13 @@
 #ifndef MU_SYS_MACHINE_H
 #define MU_SYS_MACHINE_H
 
-/* Machine: identifies this boot, and ends it.
+/* Machine: identifies this machine and its boot, and ends the boot.
  *
  * Invariant: inside a container or a lab node nothing here reaches the kernel's reset, which
  * belongs to the host. */
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "base/attr.h"
 
@@ -18,6 +19,10 @@ bool mu_machine_is_container(void);
 
 /* Reads MUSTER_BOOT_ID, or else the kernel's boot ID. */
 MU_NODISCARD bool mu_machine_boot_id(char ret_id[static MU_MACHINE_BOOT_ID_SIZE]);
+
+/* Returns a digest of /etc/machine-id, which a new installation changes, and of the firmware's
+ * UUID, which differs in a clone. Returns 0 if neither can be read. */
+uint64_t mu_machine_read_id(void);
 
 /* Returns a descriptor for mu_machine_sysrq(), or -1 in a container and if there is no
  * permission. Open it early: a machine in trouble might be unable to. */

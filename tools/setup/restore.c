@@ -156,8 +156,8 @@ plan_print(const struct restore *restore)
                    "  load the configuration when all nodes are online, unless the "
                    "cluster already has resources\n"
                    "If the cluster is still running on machines that this machine cannot "
-                   "reach, or on the previous machine of this node, its resources will run twice. "
-                   "To replace a node of a running cluster, use \"muster cluster join\" instead.");
+                   "reach, its resources will run twice. A running cluster admits this machine "
+                   "when the previous machine of this node has shut down or was fenced.");
 }
 
 static int

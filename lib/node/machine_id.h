@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_NODE_MACHINE_ID_H
+#define MU_NODE_MACHINE_ID_H
+
+/* Machine ID: records on which machine a node runs, and detects its replacement.
+ *
+ * Invariant: a new boot ID proves that a node's resources have stopped only if it comes from the
+ * recorded machine. Another machine with the node's keys, such as a clone or a restored backup,
+ * is admitted when the node is down. An ID of 0 is unknown, and matches all. */
+
+#include "node/core.h"
+#include "replica/state.h"
+
+struct mu_core_machine_id {
+    struct mu_instant report_due;
+    uint64_t logged_incarnation; /* Of the last daemon that was logged as waiting. */
+};
+
+/* Returns whether the state should record 'machine_id' for 'node', and has not done so. */
+bool mu_machine_id_is_unrecorded(const struct mu_state *state, const struct mu_state_node *node,
+                                 uint64_t machine_id);
+
+/* Returns whether a daemon with these IDs must wait for the fencing of 'node', which can be null.
+ */
+bool mu_machine_id_is_substitute(const struct mu_state *state, const struct mu_state_node *node,
+                                 const char *boot_id, uint64_t machine_id);
+
+/* Returns the problem and the remedy for such a node, on 'arena'. */
+const char *mu_machine_id_describe_substitute(struct mu_arena *arena, const char *name);
+
+/* Reports the ID of this member, and logs the daemons that wait. */
+void mu_machine_id_reconcile(struct mu_core *core);
+
+#endif /* MU_NODE_MACHINE_ID_H */
