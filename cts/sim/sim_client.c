@@ -8,6 +8,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "cts/sim/sim.h"
+#include "node/machine_id.h"
 #include "replica/state.h"
 
 enum { RETRY_US = 500000, PATIENCE_US = 20000000 };
@@ -312,6 +313,32 @@ is_in_maintenance(const struct mu_sim *sim, uint32_t node)
            sim->configs.versions[version - 1].wishes.is_in_maintenance;
 }
 
+/* The operator follows the message about a node that has started on another machine. */
+static void
+substitutes_confirm(struct mu_sim *sim, uint32_t member)
+{
+    const struct mu_state *state = mu_core_get_state(sim->nodes[member].core);
+
+    for (uint32_t i = 0; state && i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        struct mu_event event = {.request = {.type = MU_REQUEST_CONFIRM}};
+        uint64_t boots_count = node->is_remote ? 0 : sim->nodes[node->id].boots_count;
+
+        for (uint32_t k = 0; k < sim->options.remotes_count; k++) {
+            const struct mu_sim_machine *machine = &sim->remotes.machines[MU_SIM_REMOTE_FIRST + k];
+
+            boots_count = strcmp(machine->name, node->name) == 0 ? machine->boots_count : boots_count;
+        }
+        if (node->state == MU_NODE_STATE_UNCLEAN && !is_waiting(sim, MU_REQUEST_CONFIRM) &&
+            mu_machine_id_is_substitute(state, node, "",
+                                        mu_sim_feature_machine_id(&sim->options, boots_count))) {
+            event.request.node = mu_arena_strdup(&sim->world.arena, node->name);
+            (void)mu_sim_client_ask(sim, member, &event);
+            return;
+        }
+    }
+}
+
 static void
 on_clean(struct mu_sim *sim, const struct mu_sim_event *event)
 {
@@ -320,6 +347,9 @@ on_clean(struct mu_sim *sim, const struct mu_sim_event *event)
 
     /* A change that nobody was answered about can bring it later, too. */
     mu_sim_world_after(&sim->world, RETRY_US * 4, *event);
+    if (node) {
+        substitutes_confirm(sim, node);
+    }
     if (node && is_in_maintenance(sim, node)) {
         if (!is_waiting(sim, MU_REQUEST_CONFIG)) {
             ask_config(sim, node, mu_sim_config_end_maintenance(sim));

@@ -37,6 +37,7 @@ static const struct {
     [MU_SIM_STATELESS] = {"stateless", 150, 0, 0},
     [MU_SIM_BACKOFF] = {"backoff", 300, 0, 0},
     [MU_SIM_HEALTH] = {"health", 100, 0, 0},
+    [MU_SIM_MACHINES] = {"machines", 250, 0, 0},
     [MU_SIM_GUEST_REMOVAL] = {"guest-removal", 300, BIT(MU_SIM_REMOTE), 0},
     [MU_SIM_JOB_OPTIONS] = {"job-options", 500, BIT(MU_SIM_JOBS), 0},
     [MU_SIM_JOB_LOADS] = {"job-loads", 250, BIT(MU_SIM_JOBS), 0},
@@ -128,6 +129,12 @@ bool
 mu_sim_has(const struct mu_sim_options *options, enum mu_sim_feature feature)
 {
     return (options->features & BIT(feature)) != 0;
+}
+
+uint64_t
+mu_sim_feature_machine_id(const struct mu_sim_options *options, uint64_t boots_count)
+{
+    return mu_sim_has(options, MU_SIM_MACHINES) ? 1 + boots_count / 2 : 0;
 }
 
 void

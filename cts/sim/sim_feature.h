@@ -43,6 +43,7 @@ enum mu_sim_feature {
     MU_SIM_STATELESS,
     MU_SIM_BACKOFF,
     MU_SIM_HEALTH,
+    MU_SIM_MACHINES,
     MU_SIM_GUEST_REMOVAL,
     MU_SIM_JOB_OPTIONS,
     MU_SIM_JOB_LOADS,
@@ -81,6 +82,9 @@ uint32_t mu_sim_feature_resolve(struct mu_sim_feature_choice *choice);
 uint32_t mu_sim_feature_draw(uint64_t seed, struct mu_sim_feature_choice choice);
 
 bool mu_sim_has(const struct mu_sim_options *options, enum mu_sim_feature feature);
+
+/* Returns the ID of the machine on which a node runs after that many boots. */
+uint64_t mu_sim_feature_machine_id(const struct mu_sim_options *options, uint64_t boots_count);
 
 /* Starts a stream of random numbers that belongs to 'feature' alone. */
 void mu_sim_feature_init_prng(struct mu_prng *prng, uint64_t seed, enum mu_sim_feature feature);

@@ -229,6 +229,7 @@ mu_sim_node_start(struct mu_sim *sim, uint32_t node)
     }
     event.boot.node_id = node;
     event.boot.boot_id = self->boot_id;
+    event.boot.machine_id = mu_sim_feature_machine_id(&sim->options, self->boots_count);
     event.boot.incarnation = self->generation << 8 | node;
     event.boot.nodelist = nodelist;
     event.boot.nodelist_count = sim->options.nodes_count;

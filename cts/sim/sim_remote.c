@@ -346,6 +346,7 @@ mu_sim_remote_start(struct mu_sim *sim, uint32_t machine)
         .boot_id =
             mu_text_make(&sim->world.arena, "boot-%" PRIu64,
                          self->kind == MU_REMOTE_KIND_BUNDLE ? self->host : self->boots_count),
+        .machine_id = mu_sim_feature_machine_id(&sim->options, self->boots_count),
         .incarnation = self->generation << 16 | machine,
         .processors = 2,
         .release = "sim",
