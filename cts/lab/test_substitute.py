@@ -3,6 +3,7 @@
 """Another machine with the keys and the address of a lost node does not end its fencing."""
 
 import os
+import signal
 import sys
 import uuid
 from pathlib import Path
@@ -45,6 +46,14 @@ class Substitute(LabTest):
         self.lab.wait(lambda: self.refusals() > before and self.entry(node)["unclean"], "it is refused")
         self.assertEqual(self.lab.both(STATE), {})
 
+    def restart_daemons(self):
+        """The survivors then start from their disks."""
+        before = self.refusals()
+        for pid in [pid for node in ("node1", "node2") for pid in self.lab.processes(node, r"(^|/)musterd( |$)")]:
+            os.kill(pid, signal.SIGKILL)
+        self.lab.wait(lambda: self.refusals() > before and self.entry("node3")["unclean"], "it is still refused")
+        self.assertEqual(self.lab.both(STATE), {})
+
     def await_return(self, node):
         self.lab.wait(lambda: self.entry(node)["state"] == "online" and self.lab.files(node, STATE),
                       f"web runs on {node} again")
@@ -68,6 +77,8 @@ class Substitute(LabTest):
     def test_another_machine_is_admitted_after_a_confirmation(self):
         for node in "node3", "remote1":
             self.replace(node)
+            if node == "node3":
+                self.restart_daemons()
             self.good("node", "clearstate", node, "--yes")
             self.await_return(node)
 

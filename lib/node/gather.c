@@ -467,7 +467,8 @@ view_first_send(struct mu_core *core, struct choice choice)
         epoch_max = body->durable_epoch > epoch_max ? body->durable_epoch
                                                     : epoch_max;
         if (is_source || is_same ||
-            (choice.is_cold ? !mu_gather_is_unsupported(core, hello->body.feature_level)
+            (choice.is_cold ? !mu_gather_is_unsupported(core, hello->body.feature_level) &&
+                                  !mu_storage_is_substitute(core, hello)
                             : mu_view_may_join(core, hello))) {
             mu_view_add_member(&view, hello, !is_source && !is_same);
         }

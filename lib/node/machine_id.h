@@ -10,11 +10,31 @@
 
 #include "node/core.h"
 #include "replica/state.h"
+#include "wire/archive.h"
 
 struct mu_core_machine_id {
     struct mu_instant report_due;
-    uint64_t logged_incarnation; /* Of the last daemon that was logged as waiting. */
+    uint64_t logged_incarnations; /* The sum over the daemons that were logged as waiting. */
 };
+
+struct mu_machine_id_entry {
+    uint32_t node_id;
+    uint64_t machine_id;
+};
+
+struct mu_machine_id_list {
+    struct mu_machine_id_entry *items;
+    uint32_t count;
+};
+
+/* Returns whether 'node' is missing, might still run resources, and has a recorded machine. */
+bool mu_machine_id_is_lost(const struct mu_state_node *node);
+
+/* Lists such nodes for the disk, so that a restart of all daemons does not admit a substitute. */
+struct mu_machine_id_list mu_machine_id_list_lost(const struct mu_state *state,
+                                                  struct mu_arena *arena);
+void mu_machine_id_visit_list(struct mu_archive *archive, struct mu_machine_id_list *list);
+void mu_machine_id_restore_lost(struct mu_state *state, struct mu_machine_id_list list);
 
 /* Returns whether the state should record 'machine_id' for 'node', and has not done so. */
 bool mu_machine_id_is_unrecorded(const struct mu_state *state, const struct mu_state_node *node,

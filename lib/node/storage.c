@@ -67,6 +67,7 @@ struct kept {
     const char *boot_id;    /* Ring ids can repeat after a power loss. */
     struct mu_remotes_saved remotes;
     uint64_t superseded_index; /* See superseded_index(). */
+    struct mu_machine_id_list lost;
 };
 
 static struct mu_core_record
@@ -151,8 +152,11 @@ kept_visit(struct mu_archive *archive, struct kept *kept)
     if (mu_archive_more(archive, kept->remotes.is_present)) {
         mu_remotes_saved_visit(archive, &kept->remotes);
     }
-    if (mu_archive_more(archive, kept->superseded_index != 0)) {
+    if (mu_archive_more(archive, kept->superseded_index != 0 || kept->lost.count > 0)) {
         mu_archive_u64(archive, &kept->superseded_index);
+    }
+    if (mu_archive_more(archive, kept->lost.count > 0)) {
+        mu_machine_id_visit_list(archive, &kept->lost);
     }
 }
 
@@ -557,11 +561,22 @@ mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply,
     const struct kept *kept = kept_read(core, &core->scratch);
 
     if (kept && is_promise_newest(core)) {
+        mu_machine_id_restore_lost(&core->state, kept->lost);
         voters_restore(core, apply, *kept);
         if (is_last_membership_here(core)) {
             mu_remotes_saved_restore(apply, &kept->remotes, superseded);
         }
     }
+}
+
+bool
+mu_storage_is_substitute(struct mu_core *core, const struct mu_core_hello *hello)
+{
+    const struct kept *kept = kept_read(core, &core->scratch);
+
+    return kept && hello->body.machine_id != 0 &&
+           MU_ANY(one, kept->lost.items, kept->lost.count,
+                  one->node_id == hello->node_id && one->machine_id != hello->body.machine_id);
 }
 
 static uint32_t
@@ -594,7 +609,8 @@ is_kept_empty(const struct mu_core *core)
     uint32_t ids[MU_MEMBERS_COUNT_MAX];
 
     return state->locks_count == 0 && state->tickets_count == 0 && state->removed_count == 0 &&
-           state->remotes_count == 0 && down_list(state, ids) == 0 && superseded_index(core) == 0;
+           state->remotes_count == 0 && down_list(state, ids) == 0 && superseded_index(core) == 0 &&
+           !MU_ANY(node, state->nodes, state->nodes_count, mu_machine_id_is_lost(node));
 }
 
 /* Tickets come first: without one a site stays down until somebody grants it
@@ -612,9 +628,12 @@ kept_encode(struct mu_core *core)
 
     kept->remotes = mu_remotes_saved_make(&state, &core->scratch);
     kept->superseded_index = superseded_index(core);
-    kept->remotes.is_present |= kept->superseded_index != 0; /* It precedes the index. */
+    kept->lost = mu_machine_id_list_lost(&state, &core->scratch);
+    /* It precedes both. */
+    kept->remotes.is_present |= kept->superseded_index != 0 || kept->lost.count > 0;
     reserved = mu_removed_reserved_disk_size(&state);
-    size = mu_remotes_saved_size(&kept->remotes) + reserved;
+    size = mu_remotes_saved_size(&kept->remotes) + kept->lost.count * sizeof(*kept->lost.items) +
+           reserved;
     while (tickets < state.tickets_count) {
         size += mu_ticket_size(&state.tickets[tickets]);
         if (size > KEPT_SIZE_MAX) {

@@ -94,6 +94,8 @@ void mu_storage_load(struct mu_core *core, bool is_forced);
 struct mu_span mu_storage_encode_state(const struct mu_core *core, struct mu_arena *arena);
 /* Returns what stands beside the promise, with the tickets of the current state. */
 struct mu_span mu_storage_encode_tickets(struct mu_core *core, struct mu_arena *arena);
+/* Returns whether this disk records the sender of 'hello' as lost on another machine. */
+bool mu_storage_is_substitute(struct mu_core *core, const struct mu_core_hello *hello);
 /* After the first view of a cold start: marks the absent nodes as down, if this disk says
  * so of all of them and they are in the ring; and the remote nodes that were down. */
 void mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply,

@@ -2,18 +2,19 @@
 #include "sys/machine.h"
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
-#include "base/array.h"
 #include "base/digest.h"
 #include "base/text.h"
 #include "sys/file_io.h"
 
-enum { ID_FILE_SIZE_MAX = 64 };
+enum { ID_LENGTH_MIN = 32, ID_FILE_SIZE_MAX = 64 };
 
 /* The kernel gives its initial namespaces fixed inode numbers. */
 static const ino_t INITIAL_PID_NAMESPACE = 0xeffffffc;
@@ -54,19 +55,37 @@ mu_machine_boot_id(char ret_id[static MU_MACHINE_BOOT_ID_SIZE])
     return true;
 }
 
+/* Kernels differ in the case of the UUID. Returns 0 for a file that has no ID. */
+static uint64_t
+id_file_digest(const char *path)
+{
+    static const char placeholder[] = "03000200-0400-0500-0006-000700080009"; /* Of many boards. */
+    char text[ID_FILE_SIZE_MAX + 1] = "";
+    size_t length = mu_file_read(path, 0, text, ID_FILE_SIZE_MAX) > 0
+                        ? strspn(text, "0123456789abcdefABCDEF-")
+                        : 0;
+
+    for (size_t i = 0; i < length; i++) {
+        text[i] = (char)(text[i] >= 'A' && text[i] <= 'F' ? text[i] - 'A' + 'a' : text[i]);
+    }
+    return length < ID_LENGTH_MIN || strncmp(text, placeholder, length) == 0
+               ? 0
+               : mu_digest_of(text, length).low;
+}
+
+/* A read-only or diskless system draws /etc/machine-id anew at each boot, into memory. */
 uint64_t
 mu_machine_read_id(void)
 {
-    static const char *const paths[] = {"/etc/machine-id", "/sys/class/dmi/id/product_uuid"};
-    char text[MU_COUNT(paths) * ID_FILE_SIZE_MAX];
-    size_t size = 0;
+    static const char path[] = "/etc/machine-id";
+    const uint64_t uuid =
+        mu_machine_is_container() ? 0 : id_file_digest("/sys/class/dmi/id/product_uuid");
+    struct statfs disk;
 
-    for (size_t i = 0; i < MU_COUNT(paths); i++) {
-        const ssize_t count = mu_file_read(paths[i], 0, text + size, ID_FILE_SIZE_MAX);
-
-        size += count > 0 ? (size_t)count : 0;
+    if (uuid != 0 || statfs(path, &disk) < 0 || disk.f_type == TMPFS_MAGIC) {
+        return uuid;
     }
-    return size > 0 ? mu_digest_of(text, size).low : 0;
+    return id_file_digest(path);
 }
 
 int

@@ -20,8 +20,8 @@ bool mu_machine_is_container(void);
 /* Reads MUSTER_BOOT_ID, or else the kernel's boot ID. */
 MU_NODISCARD bool mu_machine_boot_id(char ret_id[static MU_MACHINE_BOOT_ID_SIZE]);
 
-/* Returns a digest of /etc/machine-id, which a new installation changes, and of the firmware's
- * UUID, which differs in a clone. Returns 0 if neither can be read. */
+/* Returns a digest of the firmware's UUID, which differs in a clone, or else of a persistent
+ * /etc/machine-id. Returns 0 if there is neither. */
 uint64_t mu_machine_read_id(void);
 
 /* Returns a descriptor for mu_machine_sysrq(), or -1 in a container and if there is no
