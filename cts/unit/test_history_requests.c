@@ -126,10 +126,16 @@ START_TEST(a_search_finds_only_what_matches_and_is_readable)
     ck_assert_int_eq(mu_event_search_parse_request(request, &search, &err),
                      SEARCHES[_i].numbers ? 0 : -EINVAL);
     if (SEARCHES[_i].numbers) {
-        json_t *page =
-            mu_event_search_run(&search, events, SEARCHES[_i].is_restricted ? &view : NULL);
-        const json_t *notes = json_object_get(page, "notes");
+        struct mu_note_log log = {0};
+        const json_t *notes;
+        json_t *page;
 
+        for (size_t i = 0; i < json_array_size(events); i++) {
+            mu_note_log_insert(&log, log.count, json_array_get(events, i));
+        }
+        page = mu_event_search_run(&search, &log, SEARCHES[_i].is_restricted ? &view : NULL);
+        mu_note_log_done(&log);
+        notes = json_object_get(page, "notes");
         for (size_t i = 0; i < json_array_size(notes); i++) {
             const json_t *number = json_object_get(json_array_get(notes, i), "number");
 

@@ -165,8 +165,7 @@ is_visible(const json_t *event, const struct mu_acl_view *view)
 static bool
 is_match(const struct mu_event_search *search, const json_t *event, const struct mu_acl_view *view)
 {
-    return mu_field_number(event, "number") < search->before && is_visible(event, view) &&
-           !(search->skips_routine && is_routine(event)) &&
+    return is_visible(event, view) && !(search->skips_routine && is_routine(event)) &&
            is_listed(search->kinds, mu_field_text(event, "kind")) &&
            is_listed(search->nodes, mu_field_text(event, "node")) &&
            is_listed(search->resources, mu_field_text(event, "resource")) &&
@@ -177,17 +176,18 @@ is_match(const struct mu_event_search *search, const json_t *event, const struct
 }
 
 json_t *
-mu_event_search_run(const struct mu_event_search *search, const json_t *events,
+mu_event_search_run(const struct mu_event_search *search, const struct mu_note_log *events,
                     const struct mu_acl_view *view)
 {
     json_t *page = json_array();
     json_t *next = NULL;
-    size_t oldest = 0;
+    const char *oldest = NULL;
 
-    for (size_t i = json_array_size(events); i > 0 && !next; i--) {
-        json_t *event = json_array_get(events, i - 1);
+    for (uint32_t i = events->count; i > 0 && !next; i--) {
+        json_auto_t *event =
+            events->entries[i - 1].number < search->before ? mu_note_log_read(events, i - 1) : NULL;
 
-        if (!is_match(search, event, view)) {
+        if (!event || !is_match(search, event, view)) {
             continue;
         }
         if (json_array_size(page) < search->limit) {
@@ -196,9 +196,10 @@ mu_event_search_run(const struct mu_event_search *search, const json_t *events,
             next = json_object_get(json_array_get(page, 0), "number");
         }
     }
-    while (oldest < json_array_size(events) && !is_visible(json_array_get(events, oldest), view)) {
-        oldest++;
+    for (uint32_t i = 0; i < events->count && !oldest; i++) {
+        json_auto_t *event = mu_note_log_read(events, i);
+
+        oldest = is_visible(event, view) ? events->entries[i].at : NULL;
     }
-    return json_pack("{s:o, s:O?, s:s?}", "notes", page, "next", next, "oldest",
-                     mu_field_text(json_array_get(events, oldest), "at"));
+    return json_pack("{s:o, s:O?, s:s?}", "notes", page, "next", next, "oldest", oldest);
 }

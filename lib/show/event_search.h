@@ -12,6 +12,7 @@
 #include "base/attr.h"
 #include "base/errbuf.h"
 #include "show/acl_view.h"
+#include "show/note_log.h"
 
 /* The strings are borrowed from the request; null matches every event. */
 struct mu_event_search {
@@ -29,10 +30,10 @@ MU_NODISCARD int mu_event_search_parse_request(const json_t *request,
                                                struct mu_event_search *ret_search,
                                                struct mu_errbuf *err);
 
-/* Searches the array 'events', which is in order of their numbers. 'view' is null for a client
+/* Searches 'events', which are in order of their numbers. 'view' is null for a client
  * without restrictions. Returns a new object with the fields notes, next and oldest, which must
  * still pass mu_acl_view_filter(). */
-json_t *mu_event_search_run(const struct mu_event_search *search, const json_t *events,
+json_t *mu_event_search_run(const struct mu_event_search *search, const struct mu_note_log *events,
                             const struct mu_acl_view *view);
 
 #endif /* MU_SHOW_EVENT_SEARCH_H */

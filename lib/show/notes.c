@@ -71,7 +71,7 @@ struct seen_flight {
 enum { LINE_SIZE = MU_NOTES_LINE_SIZE };
 
 struct mu_notes {
-    json_t *notes;    /* Oldest first. */
+    struct mu_note_log log;
     uint64_t numbers; /* Of the newest note. */
     json_t *ended;    /* Timelines that nobody has taken yet. */
     struct mu_timeline *timeline;
@@ -142,13 +142,12 @@ at_of(const json_t *note)
 static void
 insert(struct mu_notes *history, json_t *one)
 {
-    size_t at = json_array_size(history->notes);
+    uint32_t at = history->log.count;
 
-    while (at > 0 &&
-           strcmp(at_of(json_array_get(history->notes, at - 1)), at_of(one)) > 0) {
+    while (at > 0 && strcmp(history->log.entries[at - 1].at, at_of(one)) > 0) {
         at--;
     }
-    (void)json_array_insert(history->notes, at, one);
+    mu_note_log_insert(&history->log, at, one);
 }
 
 /* What others are asked for begins a little earlier: the power may have taken the last
@@ -168,13 +167,11 @@ newest_keep(struct mu_notes *history, const char *at)
 static void
 number_anew(struct mu_notes *history)
 {
-    size_t count = json_array_size(history->notes);
+    size_t count = history->log.count;
 
     history->numbers = history->numbers > count ? history->numbers : count;
     for (size_t i = 0; i < count; i++) {
-        (void)json_object_set_new(
-            json_array_get(history->notes, i), "number",
-            json_integer((json_int_t)(history->numbers - (count - 1 - i))));
+        history->log.entries[i].number = (json_int_t)(history->numbers - (count - 1 - i));
     }
 }
 
@@ -186,7 +183,6 @@ mu_notes_new(void)
     if (history) {
         mu_arena_init(&history->scratch, SIZE_MAX / 2);
         mu_arena_init(&history->arena, SIZE_MAX / 2);
-        history->notes = json_array();
         history->ended = json_array();
         history->timeline = mu_timeline_new();
     }
@@ -217,7 +213,7 @@ mu_notes_free(struct mu_notes *history)
     mu_arena_done(&history->scratch);
     mu_arena_done(&history->arena);
     mu_timeline_free(history->timeline);
-    json_decref(history->notes);
+    mu_note_log_done(&history->log);
     json_decref(history->drill_failures);
     json_decref(history->ended);
     free(history);
@@ -828,7 +824,9 @@ note_job(struct pass *pass, const struct mu_job *job)
     struct mu_job_failure failure;
     struct mu_arena arena;
 
-    if (has_note(pass->notes, link.id) || has_note(pass->history->notes, link.id)) {
+    if (has_note(pass->notes, link.id) ||
+        MU_ANY(one, pass->history->log.entries, pass->history->log.count,
+               strcmp(one->id, link.id) == 0)) {
         return;
     }
     mu_arena_init(&arena, 1 << 20);
@@ -1187,14 +1185,6 @@ remember(const struct pass *pass)
     history->looked_wall_ms = sight->wall_ms;
 }
 
-static void
-shorten(struct mu_notes *history)
-{
-    while (json_array_size(history->notes) > NOTES_COUNT_MAX) {
-        (void)json_array_remove(history->notes, 0);
-    }
-}
-
 json_t *
 mu_notes_update(struct mu_notes *history,
                 const struct mu_status_context *sight)
@@ -1234,10 +1224,9 @@ mu_notes_update(struct mu_notes *history,
     } else {
         char text[] = "musterd started recording events on this node";
         struct link link = link_make(NULL, "v%" PRIu64, sight->state->view);
-        size_t known = json_array_size(history->notes);
 
-        if (known > 0) {
-            newest_keep(history, at_of(json_array_get(history->notes, known - 1)));
+        if (history->log.count > 0) {
+            newest_keep(history, history->log.entries[history->log.count - 1].at);
         }
         mu_time_format(sight->wall_ms, history->started);
         number_anew(history);
@@ -1246,8 +1235,10 @@ mu_notes_update(struct mu_notes *history,
     }
     flights_forget(history);
     remember(&pass);
-    (void)json_array_extend(history->notes, pass.notes);
-    shorten(history);
+    for (size_t i = 0; i < json_array_size(pass.notes); i++) {
+        mu_note_log_insert(&history->log, history->log.count, json_array_get(pass.notes, i));
+    }
+    mu_note_log_shorten(&history->log, NOTES_COUNT_MAX);
     return pass.notes;
 }
 
@@ -1297,7 +1288,15 @@ mu_notes_after(const struct mu_notes *history, const char *at)
 
     take_after(failovers, all, "lost", at, &room);
     room += MISSED_SIZE_MAX / 2;
-    take_after(notes, history->notes, "at", at, &room);
+    for (uint32_t i = history->log.count; i > 0; i--) {
+        const struct mu_note_log_entry *entry = &history->log.entries[i - 1];
+
+        if (strcmp(entry->at, at) <= 0 || strlen(entry->text) > room) {
+            break;
+        }
+        room -= strlen(entry->text);
+        (void)json_array_insert_new(notes, 0, mu_note_log_read(&history->log, i - 1));
+    }
     json_decref(all);
     return json_pack("{s:o, s:o}", "notes", notes, "failovers", failovers);
 }
@@ -1342,6 +1341,22 @@ is_known(const json_t *all, const json_t *one)
     return false;
 }
 
+/* Returns the entry for 'one' if the log has that note, possibly in other words; else null. */
+static const struct mu_note_log_entry *
+entry_find(const struct mu_note_log *log, const json_t *one)
+{
+    for (uint32_t i = 0; i < log->count; i++) {
+        if (mu_field_text_equals(one, "id", log->entries[i].id)) {
+            json_auto_t *candidates = json_pack("[o]", mu_note_log_read(log, i));
+
+            if (is_known(candidates, one)) {
+                return &log->entries[i];
+            }
+        }
+    }
+    return NULL;
+}
+
 json_t *
 mu_notes_merge(struct mu_notes *history, const json_t *missed)
 {
@@ -1353,7 +1368,7 @@ mu_notes_merge(struct mu_notes *history, const json_t *missed)
 
     json_array_foreach(json_object_get(missed, "notes"), i, one)
     {
-        if (!is_known(history->notes, one)) {
+        if (mu_field_text(one, "id") && !entry_find(&history->log, one)) {
             mu_notes_recall_note(history, one);
             (void)json_array_append(notes, one);
         }
@@ -1366,6 +1381,14 @@ mu_notes_merge(struct mu_notes *history, const json_t *missed)
         }
     }
     number_anew(history);
+    json_array_foreach(notes, i, one)
+    {
+        const struct mu_note_log_entry *entry = entry_find(&history->log, one);
+
+        if (entry) {
+            (void)json_object_set_new(one, "number", json_integer(entry->number));
+        }
+    }
     json_decref(known);
     return json_pack("{s:o, s:o}", "notes", notes, "failovers", failovers);
 }
@@ -1383,7 +1406,7 @@ mu_notes_recall_note(struct mu_notes *history, json_t *one)
         if ((uint64_t)json_integer_value(number) > history->numbers) {
             history->numbers = (uint64_t)json_integer_value(number);
         }
-        shorten(history);
+        mu_note_log_shorten(&history->log, NOTES_COUNT_MAX);
     }
 }
 
@@ -1397,7 +1420,7 @@ json_t *
 mu_notes_build(const struct mu_notes *history, const struct mu_event_search *search,
                const struct mu_acl_view *view)
 {
-    json_t *result = mu_event_search_run(search, history->notes, view);
+    json_t *result = mu_event_search_run(search, &history->log, view);
 
     (void)json_object_set_new(result, "failovers", mu_timeline_list(history->timeline));
     (void)json_object_set_new(result, "capacity", json_integer(NOTES_COUNT_MAX));
@@ -1414,12 +1437,11 @@ mu_notes_timeline(const struct mu_notes *history, const char *id, const char *lo
 
     /* No daemon witnesses an outage of all nodes, so the last timeline is not the last outage. */
     mu_time_format(mu_field_number(found, "lost_ms") + json_integer_value(settled), ended);
-    for (size_t i = 0; !id && json_is_integer(settled) && i < json_array_size(history->notes); i++) {
-        const json_t *one = json_array_get(history->notes, i);
+    for (uint32_t i = 0; !id && json_is_integer(settled) && i < history->log.count; i++) {
+        const struct mu_note_log_entry *one = &history->log.entries[i];
 
-        if (strncmp(mu_field_text(one, "id"), FORCED_ID, strlen(FORCED_ID)) == 0 &&
-            strcmp(at_of(one), ended) > 0) {
-            (void)json_object_set_new(timeline, "forced_start", json_string(at_of(one)));
+        if (strncmp(one->id, FORCED_ID, strlen(FORCED_ID)) == 0 && strcmp(one->at, ended) > 0) {
+            (void)json_object_set_new(timeline, "forced_start", json_string(one->at));
         }
     }
     return timeline;
