@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "daemon/corosync/ring_lock.h"
 #include "daemon/driver.h"
 #include "daemon/services/startup.h"
 #include "daemon/services/unit_job.h"
@@ -114,12 +113,13 @@ settings_load(const struct options *options, struct mu_settings *settings)
 
 /* A small daemon: one heap, no growing thresholds. What a change took is used again by
  * the next one, since new pages cost more than what is done with them; the driver gives
- * it back when a burst is over. */
+ * it back when a burst is over. libqb allocates 1 MiB for each connection and uses little of it,
+ * which costs nothing only in a mapping of its own. */
 static void
 memory_tune(void)
 {
     (void)mallopt(M_ARENA_MAX, 1);
-    (void)mallopt(M_MMAP_THRESHOLD, MU_RING_LOCK_MMAP_THRESHOLD);
+    (void)mallopt(M_MMAP_THRESHOLD, 1 << 20);
     (void)mallopt(M_TRIM_THRESHOLD, 512 << 20);
     (void)mallopt(M_TOP_PAD, 256 << 10);
 }

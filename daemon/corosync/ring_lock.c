@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemon/corosync/ring_lock.h"
 
-#include <malloc.h>
 #include <pthread.h>
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -24,13 +23,11 @@ void
 mu_ring_lock_acquire(void)
 {
     (void)pthread_mutex_lock(&lock);
-    (void)mallopt(M_MMAP_THRESHOLD, 1 << 20);
 }
 
 cs_error_t
 mu_ring_lock_release(cs_error_t result)
 {
-    (void)mallopt(M_MMAP_THRESHOLD, MU_RING_LOCK_MMAP_THRESHOLD);
     (void)pthread_mutex_unlock(&lock);
     return result;
 }

@@ -13,10 +13,6 @@
 
 #include <corosync/corotypes.h>
 
-/* M_MMAP_THRESHOLD of musterd. It is lower while the lock is held: libqb allocates 1 MiB for each
- * connection and uses little of it, which costs nothing only in a mapping of its own. */
-enum { MU_RING_LOCK_MMAP_THRESHOLD = 32 << 20 };
-
 #define MU_RING_LOCKED(call) (mu_ring_lock_acquire(), mu_ring_lock_release(call))
 
 void mu_ring_lock_acquire(void);

@@ -10,7 +10,7 @@
 enum {
     BLOCK_SIZE_FIRST = 4 * 1024,
     BLOCK_SIZE_MIN = 64 * 1024,
-    BLOCK_SIZE_BIG = 1024 * 1024,
+    BLOCK_SIZE_BIG = 1000 * 1024,         /* Below the size that musterd maps separately. */
     BLOCKS_BIG_FROM = 8 * BLOCK_SIZE_BIG, /* An unused block is then a small part of the arena. */
 };
 
