@@ -141,6 +141,22 @@ mu_recurring_handle_result(struct mu_core *core, struct mu_agents *agents,
     }
 }
 
+/* Cold processor caches are much of the cost of a launch. Monitors that are due within one second
+ * therefore run together at its start, if they are rare, or as short as those of ocf:muster:ip. */
+static struct mu_instant
+batch_time_find(const struct mu_core *core, uint32_t primitive, int64_t interval_ms,
+                struct mu_instant due)
+{
+    enum { BATCH_MS = 1000, RARE_MS = 10 * BATCH_MS };
+
+    if (interval_ms > BATCH_MS && interval_ms % BATCH_MS == 0 &&
+        (interval_ms >= RARE_MS ||
+         mu_address_link_classify(core->state.config, primitive) == MU_ADDRESS_FOLLOWING)) {
+        due.ms -= due.ms % BATCH_MS;
+    }
+    return due;
+}
+
 /* The plan has asked for the first run. The others are spread, so that a hundred resources, or one
  * resource on a hundred nodes, are not monitored at once. */
 static void
@@ -172,6 +188,9 @@ recurring_add(struct mu_core *core, struct mu_agents *agents, const struct mu_st
         core->now,
         mu_recurring_next_delay_ms(&params, row->op.interval_ms,
                                    half_ms + (int64_t)(spread % (uint64_t)(half_ms + 1))));
+    if (primitive != MU_CONFIG_NONE && !params.has_origin) {
+        recurring->due = batch_time_find(core, primitive, row->op.interval_ms, recurring->due);
+    }
 }
 
 /* Brings the list in line with the history. A connection is monitored by its link. */
@@ -272,22 +291,6 @@ has_joined(const struct mu_core *core, uint32_t node_id)
     return node && (node->state == MU_NODE_STATE_ACTIVE || node->state == MU_NODE_STATE_LEAVING);
 }
 
-/* The monitor of ocf:muster:ip is so short that cold processor caches are much of its cost. Those
- * that are due within one second therefore run together. */
-static struct mu_instant
-next_run_choose(const struct mu_core *core, uint32_t primitive, const struct mu_core_exec *exec)
-{
-    enum { BATCH_MS = 1000 };
-    struct mu_instant due = mu_instant_after(core->now, exec->again_ms);
-
-    if (exec->again_ms == exec->op.interval_ms && exec->again_ms > BATCH_MS &&
-        exec->again_ms % BATCH_MS == 0 &&
-        mu_address_link_classify(core->state.config, primitive) == MU_ADDRESS_FOLLOWING) {
-        due.ms -= due.ms % BATCH_MS;
-    }
-    return due;
-}
-
 static void
 recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_recurring *recurring)
 {
@@ -320,7 +323,10 @@ recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_rec
     recurring->is_expedited = false;
     recurring->is_to_choose = false;
     run = mu_agents_prepare_request(core, agents, exec, primitive);
-    recurring->due = next_run_choose(core, primitive, exec);
+    recurring->due = mu_instant_after(core->now, exec->again_ms);
+    if (exec->again_ms == op.interval_ms) {
+        recurring->due = batch_time_find(core, primitive, op.interval_ms, recurring->due);
+    }
     mu_assert(run.request.timeout_ms >= 0);
     run.request.is_beside = pending != NULL;
     if (is_cached) {
