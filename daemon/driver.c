@@ -613,8 +613,11 @@ static void
 api_outlook_refresh(void *context, bool is_worker)
 {
     struct mu_driver *driver = context;
+    const struct mu_state *state = mu_core_get_state(driver->core);
 
-    if (mu_resilience_refresh(driver->outlook) && !is_worker) {
+    if (state && state->config &&
+        mu_resilience_is_cheap(state->nodes_count, state->config->resources_count) &&
+        mu_resilience_refresh(driver->outlook) && !is_worker) {
         arm_once(&driver->changed, 0);
     }
 }

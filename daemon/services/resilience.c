@@ -167,6 +167,12 @@ mu_resilience_changed(struct mu_resilience *outlook)
 }
 
 bool
+mu_resilience_is_cheap(uint64_t nodes_count, uint64_t resources_count)
+{
+    return nodes_count * nodes_count * nodes_count * (resources_count + 1) <= REFRESH_COST_MAX;
+}
+
+bool
 mu_resilience_refresh(struct mu_resilience *outlook)
 {
     const struct mu_snapshot *snapshot;
@@ -179,13 +185,8 @@ mu_resilience_refresh(struct mu_resilience *outlook)
     mu_arena_init(&arena, ARENA_SIZE_MAX);
     snapshot = outlook->config.snapshot(outlook->config.user, &arena, &facts);
     if (snapshot) {
-        uint64_t nodes = snapshot->status->nodes_count;
-
-        if (nodes * nodes * nodes * (snapshot->config->resources_count + 1) <=
-            REFRESH_COST_MAX) {
-            answer_make(&arena, snapshot, &facts, &outlook->answer);
-            outlook->has_answer = true;
-        }
+        answer_make(&arena, snapshot, &facts, &outlook->answer);
+        outlook->has_answer = true;
     }
     mu_arena_done(&arena);
     return outlook->answer.is_current;

@@ -48,8 +48,10 @@ void mu_resilience_free(struct mu_resilience *outlook);
 /* Something has changed that may matter. */
 void mu_resilience_changed(struct mu_resilience *outlook);
 
-/* Brings the verdict up to date at once if the cluster is small enough for the
- * daemon to spend the time. Returns whether there is a new verdict. */
+/* Returns whether a cluster is small enough for mu_resilience_refresh(). */
+bool mu_resilience_is_cheap(uint64_t nodes_count, uint64_t resources_count);
+
+/* Brings the verdict up to date at once. Returns whether there is a new verdict. */
 bool mu_resilience_refresh(struct mu_resilience *outlook);
 
 /* Returns the newest answer, or null while there is none. */
