@@ -837,19 +837,22 @@ judge_kernel_limits(const struct mu_config *config, const struct mu_machine *mac
                     struct mu_diagnostics *findings)
 {
     enum { RESERVE = 256 }; /* For clients, other members and agents. */
+    enum { NEIGHBORS_DEFAULT = 1024 };
+    const bool is_known = machine->neighbors_max > 0;
+    const long long neighbors = is_known ? machine->neighbors_max : NEIGHBORS_DEFAULT;
     long long remotes = 0;
 
     for (uint32_t i = 0; i < config->nodes_count; i++) {
         remotes += config->nodes[i].remote_kind != MU_REMOTE_KIND_NONE;
     }
-    if (remotes > 0 && machine->neighbors_max > 0 && machine->neighbors_max < remotes + RESERVE) {
+    if (remotes > 0 && neighbors < remotes + RESERVE) {
         mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node,
                        "set net.ipv4.neigh.default.gc_thresh2 to 4096 and gc_thresh3 to 8192 in "
                        "/etc/sysctl.d, and the same for ipv6",
-                       "the kernel's neighbor table holds %lld entries (gc_thresh3): if the %lld "
+                       "the kernel's neighbor table holds %lld entries (gc_thresh3%s): if the %lld "
                        "remote nodes are on a local subnet, it can overflow and cut off nodes "
                        "and clients",
-                       (long long)machine->neighbors_max, remotes);
+                       neighbors, is_known ? "" : " by default; it cannot be read here", remotes);
     }
     if (remotes > 0 && machine->files_max > 0 && machine->files_max < remotes + RESERVE) {
         mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node,
