@@ -22,6 +22,7 @@ static struct mu_state_fence fence;
 static struct mu_state_action action;
 static struct mu_status_context sight;
 static struct mu_notes *history;
+static json_t *looked; /* Owns the results of look(). */
 
 static struct mu_state_member members[2] = {{.node_id = 1}, {.node_id = 2}};
 
@@ -56,6 +57,7 @@ setup(void)
                                   .is_quorate = true,
                                   .is_idle = true,
                                   .wall_ms = 1000};
+    looked = json_array();
     history = mu_notes_new();
     ck_assert_ptr_nonnull(history);
     json_decref(mu_notes_update(history, &sight));
@@ -64,11 +66,12 @@ setup(void)
 static void
 teardown(void)
 {
+    json_decref(looked);
     mu_notes_free(history);
 }
 
 /* Lets the journal look at the state as it is at 'wall_ms', and returns the
- * last new note, owned by the journal; null when there is none. */
+ * last new note; null when there is none. */
 static const json_t *
 look(int64_t wall_ms, bool is_idle)
 {
@@ -79,7 +82,7 @@ look(int64_t wall_ms, bool is_idle)
     sight.is_idle = is_idle;
     notes = mu_notes_update(history, &sight);
     last = json_array_get(notes, json_array_size(notes) - 1);
-    json_decref(notes);
+    ck_assert_int_eq(json_array_append_new(looked, notes), 0);
     return last;
 }
 
