@@ -79,6 +79,7 @@ class Substitute(LabTest):
             self.replace(node)
             if node == "node3":
                 self.restart_daemons()
+                self.assertIn(REFUSAL, str(self.status()["problems"]))
             self.good("node", "clearstate", node, "--yes")
             self.await_return(node)
 

@@ -45,6 +45,7 @@ mu_api_sight_facts(struct mu_api *api)
     sight->is_lease_expired = host->is_lease_expired && host->is_lease_expired(host->context);
     sight->is_idle = core && mu_core_is_idle(core);
     sight->outdated_id = core ? mu_core_find_outdated(core) : 0;
+    sight->substitute_id = core ? mu_core_find_substitute(core) : 0;
     sight->unsupported = core ? mu_core_list_unsupported(core, &api->scratch) : NULL;
     sight->awaited = core ? mu_core_list_awaited(core, &api->scratch) : NULL;
     sight->last_reset = core ? mu_lease_report_get_last_reset(core, &api->scratch) : NULL;

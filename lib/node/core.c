@@ -416,6 +416,17 @@ mu_core_find_outdated(const struct mu_core *core)
     return 0;
 }
 
+uint32_t
+mu_core_find_substitute(const struct mu_core *core)
+{
+    const struct mu_core_hello *found = MU_FIND(
+        hello, core->membership.hellos, core->membership.hellos_count,
+        mu_machine_id_is_substitute(&core->state, mu_state_find_node(&core->state, hello->node_id),
+                                    hello->body.boot_id, hello->body.machine_id));
+
+    return found ? found->node_id : 0;
+}
+
 static bool
 has_work(const struct mu_state *state)
 {

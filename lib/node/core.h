@@ -91,6 +91,8 @@ struct mu_core_takeover mu_core_get_takeover(const struct mu_core *core);
 const char *mu_core_list_unsupported(const struct mu_core *core, struct mu_arena *arena);
 /* Id of a node whose daemon runs, but is too old to join; 0: there is none. */
 uint32_t mu_core_find_outdated(const struct mu_core *core);
+/* ID of a node whose daemon waits on another machine (see machine_id.h); 0: there is none. */
+uint32_t mu_core_find_substitute(const struct mu_core *core);
 /* True when nothing is in flight and the newest plan for the current state is
  * empty. */
 bool mu_core_is_idle(const struct mu_core *core);

@@ -73,14 +73,14 @@ mu_observation_make_daemon_json(const struct mu_status_context *context)
                               (json_int_t)split->wall_ms, "needs_review", split->needs_review));
     }
     return json_pack(
-        "{s:b, s:o, s:I, s:o, s:o, s:o, s:o, s:{s:I, s:I, s:I}, s:o, s:o}", "lease_expired",
+        "{s:b, s:o, s:I, s:o, s:o, s:o, s:o, s:{s:I, s:I, s:I}, s:o, s:o, s:o*}", "lease_expired",
         context->is_lease_expired, "trouble", text_json(context->trouble), "outdated_id",
         (json_int_t)context->outdated_id, "unsupported", text_json(context->unsupported), "awaited",
         text_json(context->awaited), "cluster", text_json(context->cluster_name), "splits", splits,
         "takeover", "node_id", (json_int_t)context->takeover.remote_id, "view",
         (json_int_t)context->takeover.view, "wall_ms", (json_int_t)context->takeover.wall_ms,
-        "tolerance", tolerance_json(context->outlook), "last_reset",
-        text_json(context->last_reset));
+        "tolerance", tolerance_json(context->outlook), "last_reset", text_json(context->last_reset),
+        "substitute_id", context->substitute_id ? json_integer(context->substitute_id) : NULL);
 }
 
 struct mu_digest
@@ -93,6 +93,7 @@ mu_observation_digest_daemon(const struct mu_status_context *context)
                                  context->last_reset};
     const uint64_t numbers[] = {context->is_lease_expired,
                                 context->outdated_id,
+                                context->substitute_id,
                                 context->takeover.view,
                                 (uint64_t)context->takeover.wall_ms,
                                 answer->tolerates,
@@ -184,6 +185,7 @@ mu_observation_to_status_context(const json_t *fields, struct mu_arena *arena)
         .is_lease_expired = json_is_true(json_object_get(fields, "lease_expired")),
         .trouble = mu_field_text(fields, "trouble"),
         .outdated_id = (uint32_t)mu_field_number(fields, "outdated_id"),
+        .substitute_id = (uint32_t)mu_field_number(fields, "substitute_id"),
         .unsupported = mu_field_text(fields, "unsupported"),
         .awaited = mu_field_text(fields, "awaited"),
         .last_reset = mu_field_text(fields, "last_reset"),

@@ -264,8 +264,8 @@ add_cluster(struct report *report)
                                ? "this node is not connected to Corosync"
                                : "this node is waiting to join the cluster",
                 .detail =
-                    "this normally takes a few seconds; if it persists, run: "
-                    "corosync-cfgtool -s"});
+                    "this normally takes a few seconds; if it persists, run \"muster status\" on "
+                    "another node, and here: corosync-cfgtool -s"});
         return;
     }
     if (!sight->is_quorate && !(sight->state && mu_safety_is_provisional(sight->state))) {
@@ -463,6 +463,26 @@ add_strays(struct report *report, const struct mu_state_node *node)
     }
 }
 
+/* Returns whether that says all about the node. */
+static bool
+add_substitute(struct report *report, const struct mu_state_node *node)
+{
+    const bool is_unclean = node->state == MU_NODE_STATE_UNCLEAN;
+
+    add(report, &(struct mu_diagnostic){
+                    .severity = MU_SEVERITY_WARNING,
+                    .object = node->name,
+                    .message = "has started on another machine, but its previous machine might "
+                               "still run resources",
+                    .detail = "it is admitted when the previous machine is fenced or confirmed off",
+                    .remedies.command =
+                        is_unclean
+                            ? NULL
+                            : mu_show_remote_confirm_command(report->sight, node->id, report->arena),
+                    .since_ms = node->since_ms});
+    return !is_unclean;
+}
+
 static void
 add_nodes(struct report *report)
 {
@@ -484,6 +504,9 @@ add_nodes(struct report *report)
             if (node->state != MU_NODE_STATE_UNCLEAN) {
                 continue;
             }
+        }
+        if (node->id == report->sight->substitute_id && add_substitute(report, node)) {
+            continue;
         }
         switch (node->state) {
         case MU_NODE_STATE_UNCLEAN:

@@ -205,7 +205,9 @@ mu_show_remote_confirm_command(const struct mu_status_context *context, uint32_t
     return mu_text_make(arena, "muster node clearstate %s   (%s)",
                         mu_show_node(context->state, node_id),
                         is_running ? "the node is still running: power it off first"
-                                   : "only if you have verified that it is powered off");
+                        : node_id == context->substitute_id
+                            ? "only if you have verified that its previous machine is powered off"
+                            : "only if you have verified that it is powered off");
 }
 
 /* Returns a missing member that keeps this partition from giving up remote nodes, or null. */

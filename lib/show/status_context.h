@@ -54,6 +54,7 @@ struct mu_status_context {
     int64_t wall_ms;
     const char *trouble;     /* A fault of the daemon, or null. */
     uint32_t outdated_id;    /* As mu_core_find_outdated() returns it. */
+    uint32_t substitute_id;  /* As mu_core_find_substitute() returns it. */
     const char *unsupported; /* As mu_core_list_unsupported() returns it. */
     const char *awaited;     /* As mu_core_list_awaited() returns it. */
     const char *last_reset;  /* Why the guard ended this node's previous boot; or null. */
