@@ -16,17 +16,15 @@ STATE = "/run/web.state"
 REFUSAL = "has started on another machine"
 
 
-class Substitute(LabTest):
-    @classmethod
-    def make_lab(cls):
-        return Lab(3, remote=1)
+class Replacement(LabTest):
+    survivors = ("node1", "node2")
 
     def entry(self, node):
         return next(one for one in self.status()["nodes"] if one["name"] == node)
 
     def refusals(self):
         return sum(Path(self.lab.places.log_dir(node), "musterd.log").read_text().count(REFUSAL)
-                   for node in ("node1", "node2"))
+                   for node in self.survivors)
 
     def lose(self, node):
         """Cuts the power of the node that runs web, while no fencing succeeds."""
@@ -46,18 +44,39 @@ class Substitute(LabTest):
         self.lab.wait(lambda: self.refusals() > before and self.entry(node)["unclean"], "it is refused")
         self.assertEqual(self.lab.both(STATE), {})
 
-    def restart_daemons(self):
+    def restart_daemons(self, lost):
         """The survivors then start from their disks."""
         before = self.refusals()
-        for pid in [pid for node in ("node1", "node2") for pid in self.lab.processes(node, r"(^|/)musterd( |$)")]:
+        for pid in [pid for node in self.survivors for pid in self.lab.processes(node, r"(^|/)musterd( |$)")]:
             os.kill(pid, signal.SIGKILL)
-        self.lab.wait(lambda: self.refusals() > before and self.entry("node3")["unclean"], "it is still refused")
+        self.lab.wait(lambda: self.refusals() > before and self.entry(lost)["unclean"], "it is still refused")
         self.assertEqual(self.lab.both(STATE), {})
 
     def await_return(self, node):
         self.lab.wait(lambda: self.entry(node)["state"] == "online" and self.lab.files(node, STATE),
                       f"web runs on {node} again")
         self.settle()
+
+
+class Pair(Replacement):
+    survivors = ("node1",)
+
+    @classmethod
+    def make_lab(cls):
+        return Lab(2)
+
+    def test_the_survivor_remembers_the_machine(self):
+        self.good("configure", "primitive", "power", "stonith:fence_lab", "--wait")
+        self.replace("node2")
+        self.restart_daemons("node2")
+        self.good("node", "clearstate", "node2", "--yes")
+        self.await_return("node2")
+
+
+class Substitute(Replacement):
+    @classmethod
+    def make_lab(cls):
+        return Lab(3, remote=1)
 
     def test_a_reboot_of_the_same_machine_ends_the_fencing(self):
         for node in "node3", "remote1":
@@ -78,7 +97,7 @@ class Substitute(LabTest):
         for node in "node3", "remote1":
             self.replace(node)
             if node == "node3":
-                self.restart_daemons()
+                self.restart_daemons(node)
                 self.assertIn(REFUSAL, str(self.status()["problems"]))
             self.good("node", "clearstate", node, "--yes")
             self.await_return(node)

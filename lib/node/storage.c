@@ -765,6 +765,34 @@ tickets_consider(struct mu_core *core)
     return false;
 }
 
+/* The survivor of two nodes makes no promise, so it amends what stands beside the former one. */
+static void
+lost_machines_consider(struct mu_core *core)
+{
+    struct mu_machine_id_list lost;
+    struct promise promise;
+    struct kept *kept;
+
+    if (core->storage.promised_epoch == core->state.epoch || core->storage.promised_epoch == 0 ||
+        !mu_instant_is_due(core->storage.epoch_hold, core->now)) {
+        return;
+    }
+    kept = kept_read(core, &core->scratch);
+    lost = mu_machine_id_list_lost(&core->state, &core->scratch);
+    if (!kept || (kept->lost.count == lost.count &&
+                  !MU_ANY(one, lost.items, lost.count,
+                          one->machine_id != kept->lost.items[one - lost.items].machine_id))) {
+        return;
+    }
+    kept->lost = lost;
+    kept->remotes.is_present = true;
+    kept->boot_id = kept->boot_id ? kept->boot_id : core->boot_id;
+    promise = promise_again(core);
+    promise_persist(core, &promise, mu_body_encode(&core->scratch, kept_visit, kept));
+    core->storage.pending_tickets = core->storage.tickets;
+    core->storage.is_kept_stored = false;
+}
+
 static bool
 is_proposal_open(const struct mu_state *state)
 {
@@ -1199,6 +1227,7 @@ void
 mu_storage_consider(struct mu_core *core)
 {
     struct promise promise;
+    bool may_complete;
 
     if (core->phase == MU_CORE_ACTIVE) {
         mu_backlog_record_proposal(&core->storage.backlog, &core->state, core->storage.record.place.index);
@@ -1214,18 +1243,21 @@ mu_storage_consider(struct mu_core *core)
         promise_persist(core, &promise, kept_encode(core));
         return;
     }
-    if (!core->state.is_quorate || !tickets_consider(core) || !config_consider(core) ||
-        !mu_apply_may_complete(&core->state)) {
+    if (!core->state.is_quorate || !tickets_consider(core) || !config_consider(core)) {
         return;
     }
-    if (is_promise_due(core)) {
+    may_complete = mu_apply_may_complete(&core->state);
+    if (may_complete && is_promise_due(core)) {
         if (mu_instant_is_due(core->storage.epoch_hold, core->now)) {
             promise = promise_make(core);
             promise_persist(core, &promise, kept_encode(core));
         }
-    } else if (is_promise_unknown(core)) {
+        return;
+    }
+    if (may_complete && is_promise_unknown(core)) {
         promised_send(core);
     }
+    lost_machines_consider(core);
 }
 
 /* The record that was the newest before is kept until the next one is written:
