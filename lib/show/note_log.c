@@ -41,7 +41,8 @@ mu_note_log_insert(struct mu_note_log *log, uint32_t index, const json_t *note)
 json_t *
 mu_note_log_read(const struct mu_note_log *log, uint32_t index)
 {
-    json_t *note = json_loads(log->entries[index].text, JSON_ALLOW_NUL, NULL);
+    const char *text = log->entries[index].text;
+    json_t *note = json_loadb(text, strlen(text), JSON_ALLOW_NUL, NULL);
 
     (void)json_object_set_new(note, "number", json_integer(log->entries[index].number));
     return note;
