@@ -1351,6 +1351,32 @@ START_TEST(each_node_has_its_own_place_in_the_configuration)
 }
 END_TEST
 
+static bool
+has_standby(uint32_t node)
+{
+    const struct mu_status_node *one = &mu_state_make_status(&state, &scratch)->nodes[node];
+
+    return mu_pair_find(one->attributes, one->attributes_count, "standby") != NULL;
+}
+
+START_TEST(a_node_that_a_drill_has_fenced_is_in_standby_at_once)
+{
+    struct mu_procedures *record = &state.jobs.procedures;
+    struct mu_state_fence *fence = mu_state_add_fence(&state, 1);
+
+    record->current = (struct mu_procedure){.kind = MU_PROCEDURE_DRILL, .owner = 1};
+    record->drill = (struct mu_drill_record){
+        .owner = 1, .method = MU_DRILL_FENCE, .origin = "b", .progress.stage = MU_DRILL_LEAVING};
+    fence->target_id = 2;
+    fence->action = "reboot";
+    ck_assert(!has_standby(1));
+    fence->state = MU_FENCE_DONE;
+    ck_assert(has_standby(1) && !has_standby(0));
+    record->drill.progress.is_fenced = record->drill.progress.is_applied = true;
+    ck_assert(!has_standby(1));
+}
+END_TEST
+
 /* The three nodes as they are, with 'd' in Corosync's list as well. */
 static const struct mu_state_node *
 node_added(void)
@@ -1401,6 +1427,7 @@ main(void)
     tcase_add_test(tcase, damped_attributes_count_together);
     tcase_add_test(tcase, encoding_and_decoding_again_gives_the_same_bytes);
     tcase_add_test(tcase, each_node_has_its_own_place_in_the_configuration);
+    tcase_add_test(tcase, a_node_that_a_drill_has_fenced_is_in_standby_at_once);
     tcase_add_test(tcase, the_digest_covers_every_part);
     tcase_add_test(tcase, a_difference_is_taken_as_it_was_meant_or_not_at_all);
     tcase_add_test(tcase, a_changed_value_costs_its_resource);

@@ -9,6 +9,7 @@
 #include "procedure/procedure_inspect.h"
 #include "procedure/update_step.h"
 #include "replica/apply.h"
+#include "replica/drill_fence.h"
 #include "replica/job_context.h"
 #include "replica/safety.h"
 #include "sched/sched.h"
@@ -167,11 +168,11 @@ drill_step(struct mu_arena *arena, const struct mu_procedure_input *input)
 {
     const struct mu_state *state = input->state;
     const struct mu_procedures *record = &state->jobs.procedures;
-    const struct mu_state_node *origin = mu_state_find_node_by_name(state, record->drill.origin);
     struct mu_drill_step_input facts = {
         .snapshot = input->snapshot,
         .facts = input->facts,
         .is_idle = input->is_idle,
+        .is_fenced = mu_drill_fence_is_done(state),
         .is_occupied = input->is_idle && mu_drill_record_is_draining(&record->drill) &&
                        is_occupied(arena, input, record->drill.origin),
         .is_expired = !mu_procedure_is_unexpired(&record->current, state->wall_ms)};
@@ -185,17 +186,10 @@ drill_step(struct mu_arena *arena, const struct mu_procedure_input *input)
     if (state->proposal.is_present && !state->proposal.is_jobs) {
         return step;
     }
-    for (uint32_t i = 0; origin && i < state->fences_count; i++) {
-        const struct mu_state_fence *fence = &state->fences[i];
-
-        facts.is_fenced |= fence->target_id == origin->id && fence->state == MU_FENCE_DONE &&
-                           fence->asked_wall_ms >= record->current.started_ms &&
-                           strcmp(fence->action, "on") != 0;
-    }
     result = mu_drill_step(arena, &facts, &next.drill);
     if (result == MU_DRILL_STEP_EDIT) {
         step.request = drill_request_make(arena, state, &facts);
-        /* The standby of a fenced node moves nothing, and must precede the end of its reboot. */
+        /* A fenced node is already in standby (replica/drill_fence.h). */
         step.is_disruptive =
             next.drill.progress.stage == MU_DRILL_LEAVING && !next.drill.progress.is_fenced;
         result = step.request.xml.size == 0 ? mu_drill_step(arena, &facts, &next.drill) : result;

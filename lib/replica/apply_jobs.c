@@ -14,6 +14,7 @@
 #include "job/downgrade.h"
 #include "job/finish.h"
 #include "replica/apply.h"
+#include "replica/drill_fence.h"
 #include "replica/failure_record.h"
 #include "replica/feature.h"
 #include "replica/job_context.h"
@@ -459,6 +460,7 @@ mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *pro
     struct batch batch = {0};
     struct mu_outcome *applied;
     const struct mu_update old_update = state->jobs.update;
+    const bool had_standby = mu_drill_fence_find_standby(state) != NULL;
 
     proposed_entries_drop(state);
     state->jobs.decided++;
@@ -486,6 +488,9 @@ mu_apply_jobs_commit(struct mu_apply *apply, const struct mu_state_proposal *pro
     applied->finished = finishes.first;
     update_changes_log(apply, old_update.serial);
     updated_nodes_reprobe(apply, &old_update);
+    if (had_standby && !mu_drill_fence_find_standby(state)) {
+        mu_apply_touch(apply);
+    }
     node_shutdowns_release(apply);
     mu_apply_jobs_propose(apply);
 }

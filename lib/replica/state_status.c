@@ -13,6 +13,7 @@
 #include "model/lease.h"
 #include "model/names.h"
 #include "model/update_mark.h"
+#include "replica/drill_fence.h"
 #include "replica/feature.h"
 #include "replica/fence.h"
 #include "replica/old_reason.h"
@@ -406,6 +407,23 @@ attributes_fill(const struct mu_state *state, const struct mu_state_node *from,
     qsort(pairs, to->attributes_count, sizeof(*pairs), pair_cmp);
 }
 
+static void
+standby_add(struct mu_arena *arena, struct mu_status_node *node)
+{
+    struct mu_pair *pairs = mu_arena_new(arena, struct mu_pair, node->attributes_count + 1);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < node->attributes_count; i++) {
+        if (strcmp(node->attributes[i].name, "standby") != 0) {
+            pairs[count++] = node->attributes[i];
+        }
+    }
+    pairs[count++] = (struct mu_pair){"standby", "on"};
+    qsort(pairs, count, sizeof(*pairs), pair_cmp);
+    node->attributes = pairs;
+    node->attributes_count = count;
+}
+
 /* The successor's own history is no evidence: a stop or a fencing erases its promotion. */
 static bool
 is_replaced(const struct mu_state *state, const struct mu_state_history *row)
@@ -468,6 +486,9 @@ node_fill(const struct mu_state *state, const struct mu_state_node *from,
     to->is_remote = !mu_state_is_voter(from);
     attributes_fill(state, from, arena, to);
     attribute_options_apply(state, arena, to);
+    if (mu_text_equal_or_null(mu_drill_fence_find_standby(state), from->name)) {
+        standby_add(arena, to);
+    }
     if (!is_written_off(state, from)) {
         histories_fill(state, from->id, arena, to);
         replaced_fill(state, from->id, arena, to);
