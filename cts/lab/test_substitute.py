@@ -82,9 +82,10 @@ class Substitute(Replacement):
         for node in "node3", "remote1":
             before = self.refusals()
             self.lose(node)
-            self.lab.wait(lambda node=node: self.entry(node)["unclean"], "it is unclean")
+            self.lab.wait(lambda: any(one["reason"] for one in self.status()["fencing"]), "an attempt has failed")
             self.lab.boot(node)
             self.await_return(node)
+            self.assertIn("rejoined", self.status()["fencing"][-1]["device"])
             self.assertEqual(self.refusals(), before)
 
     def test_another_machine_is_admitted_after_the_fencing(self):

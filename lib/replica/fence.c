@@ -1036,7 +1036,7 @@ mu_fence_end_by_boot(struct mu_apply *apply, struct mu_state_node *target)
     bool is_unmet = mu_fence_request_is_off_pending(apply->state, target);
 
     /* A device that has only failed gets no credit. */
-    if (fence && fence->rounds > 0 && !is_unmet &&
+    if (fence && (fence->rounds > 0 || *fence->reason) && !is_unmet &&
         mu_state_level(apply->state) >= MU_FEATURE_REASON_CODES) {
         fence->device = how;
     }
