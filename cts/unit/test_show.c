@@ -1131,6 +1131,8 @@ START_TEST(a_failed_stop_with_a_failing_device_has_remedies_that_work)
                      "attempt 3 follows automatically; to correct the device, run: muster "
                      "resource param power set NAME VALUE; see muster-recovery(7)");
     ck_assert_str_eq(problem_field("fencing", "clear"), "(none)");
+    fence.due_ms = state.time_ms + 900000;
+    ck_assert_ptr_nonnull(strstr(problem_field("fencing", "next"), "within 15 minutes, or sooner"));
     ck_assert_str_eq(problem_field("web", "severity"), "error");
     ck_assert_str_eq(problem_field("web", "next"),
                      "the resource might still be running; waiting for the fencing of node1");

@@ -583,13 +583,28 @@ add_remote_nodes(struct report *report)
 }
 
 static const char *
+fencing_attempt_describe(const struct report *report, const struct mu_state_fence *fence, bool is_entry)
+{
+    enum { MINUTE_MS = 60000 };
+    const struct mu_state *state = report->sight->state;
+
+    if (fence->state == MU_FENCE_RUNNING) {
+        return mu_text_make(report->arena, "attempt %" PRIu32 " is in progress", fence->attempt);
+    }
+    if (is_entry || fence->due_ms == INT64_MAX || fence->due_ms - state->time_ms <= MINUTE_MS) {
+        return mu_text_make(report->arena, "attempt %" PRIu32 " follows automatically", fence->attempt + 1);
+    }
+    return mu_text_make(report->arena,
+                        "attempt %" PRIu32 " follows within %" PRId64
+                        " minutes, or sooner if you run \"muster node fence %s\"",
+                        fence->attempt + 1, (fence->due_ms - state->time_ms - 1) / MINUTE_MS + 1,
+                        mu_show_node(state, fence->target_id));
+}
+
+static const char *
 fencing_next(const struct report *report, const struct mu_state_fence *fence, bool is_entry)
 {
-    const char *attempt =
-        fence->state == MU_FENCE_RUNNING
-            ? mu_text_make(report->arena, "attempt %" PRIu32 " is in progress", fence->attempt)
-            : mu_text_make(report->arena, "attempt %" PRIu32 " follows automatically",
-                           fence->attempt + 1);
+    const char *attempt = fencing_attempt_describe(report, fence, is_entry);
 
     if (is_entry) {
         return mu_text_make(report->arena,
