@@ -148,7 +148,7 @@ class Obstacles(Changes):
             with ThreadPoolExecutor() as pool:
                 self.lab.shell("node2", f": >{log}")
                 result = pool.submit(self.change, "rotate-keys", node=node)
-                self.lab.shell("node2", f"""until grep -aq 'crypto reconfigured' {log}; do sleep 0.05; done
+                self.lab.shell("node2", f"""until grep -aq 'Config reload requested' {log}; do sleep 0.05; done
 ip rule add priority 6 ipproto udp dport 5405 blackhole
 until grep -aq non-primary {log}; do sleep 0.2; done
 sleep 2; ip rule del priority 6""")
