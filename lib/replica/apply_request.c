@@ -588,9 +588,8 @@ confirm_do(struct mu_apply *apply, const struct mu_body_request *body,
     if (mu_state_get_member(state, node->id)) {
         mu_errbuf_set(err,
                       "cannot confirm that node \"%s\" is down: it is a "
-                      "cluster member; to fence it, run \"muster node "
-                      "fence %s\"",
-                      node->name, node->name);
+                      "cluster member, and needs no confirmation",
+                      node->name);
         return -EPROTO;
     }
     if (node->executor_id != 0) {
