@@ -2,16 +2,20 @@
 #include "base/arena.h"
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "base/panic.h"
 
 enum {
     BLOCK_SIZE_FIRST = 4 * 1024,
     BLOCK_SIZE_MIN = 64 * 1024,
-    BLOCK_SIZE_BIG = 1000 * 1024,         /* Below the size that musterd maps separately. */
-    BLOCKS_BIG_FROM = 8 * BLOCK_SIZE_BIG, /* An unused block is then a small part of the arena. */
+    BLOCK_SIZE_KEPT = 1000 * 1024,
+    HUGE_PAGE_SIZE = 2 << 20,
+    BLOCK_SIZE_HUGE = 4 * HUGE_PAGE_SIZE,
+    BLOCKS_HUGE_FROM = 3 << 20, /* An unused page is then a small part of the arena. */
 };
 
 struct mu_arena_block {
@@ -37,7 +41,9 @@ mu_arena_init(struct mu_arena *arena, size_t size_max)
 static struct mu_arena_block *
 block_add(struct mu_arena *arena, size_t bytes)
 {
-    size_t size = arena->used < BLOCKS_BIG_FROM ? BLOCK_SIZE_MIN : BLOCK_SIZE_BIG;
+    const bool is_huge = arena->used >= BLOCKS_HUGE_FROM;
+    const size_t slack = is_huge ? HUGE_PAGE_SIZE : 0;
+    size_t size = is_huge ? BLOCK_SIZE_HUGE : BLOCK_SIZE_MIN;
     struct mu_arena_block *block;
 
     if (!arena->block) {
@@ -46,9 +52,14 @@ block_add(struct mu_arena *arena, size_t bytes)
     if (bytes > size) {
         size = bytes;
     }
-    block = calloc(1, sizeof(*block) + size);
+    block = calloc(1, sizeof(*block) + slack + size);
     mu_assert(block);
-    block->size = size;
+    if (is_huge) {
+        /* With small pages, faults take a third of the time of a large plan. */
+        block->used = -(uintptr_t)block->data % HUGE_PAGE_SIZE;
+        (void)madvise(block->data + block->used, size, MADV_HUGEPAGE);
+    }
+    block->size = block->used + size;
     block->next = arena->block;
     arena->block = block;
     return block;
@@ -69,7 +80,7 @@ mu_arena_alloc(struct mu_arena *arena, size_t count, size_t size, size_t align)
     start = block ? (block->used + align - 1) & ~(align - 1) : 0;
     if (!block || start > block->size || bytes > block->size - start) {
         block = block_add(arena, bytes);
-        start = 0;
+        start = block->used;
     }
     block->used = start + bytes;
     arena->used += bytes;
@@ -160,7 +171,7 @@ mu_arena_reset(struct mu_arena *arena)
         block_free(block);
         block = next;
     }
-    if (keep && (keep->size > BLOCK_SIZE_BIG || keep->is_child)) {
+    if (keep && (keep->size > BLOCK_SIZE_KEPT || keep->is_child)) {
         block_free(keep);
         keep = NULL;
     }
