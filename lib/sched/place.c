@@ -463,17 +463,16 @@ choice_note(struct mu_sched *sched, struct mu_sched_resource *resource,
     mu_explain_record_node_choice(sched, resource, choice, next);
 }
 
-static void
-best_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
-            uint32_t preferred, bool stops_if_nowhere)
+static uint32_t
+best_find(const struct mu_sched *sched, const struct mu_sched_resource *resource, uint32_t current)
 {
-    uint32_t current = mu_state_current_node(sched, resource);
-    uint32_t roomiest = utilization_ban(sched, resource);
     uint32_t best = MU_STATE_NONE;
     int32_t least = MU_SCORE_ABSENT + 1; /* What a node needs to be a match for the best. */
 
-    if (preferred == MU_STATE_NONE) {
-        preferred = roomiest;
+    /* Stickiness makes this the usual case. */
+    if (current != MU_STATE_NONE && mu_assign_usable_score(sched, resource->scores, current) >= 0 &&
+        mu_score_is_sole_maximum(sched, resource->scores, current)) {
+        return current;
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         if (resource->scores[i] < least ||
@@ -486,6 +485,19 @@ best_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
             best = i;
             least = mu_assign_usable_score(sched, resource->scores, i);
         }
+    }
+    return best;
+}
+
+static void
+best_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
+            uint32_t preferred, bool stops_if_nowhere)
+{
+    uint32_t roomiest = utilization_ban(sched, resource);
+    uint32_t best = best_find(sched, resource, mu_state_current_node(sched, resource));
+
+    if (preferred == MU_STATE_NONE) {
+        preferred = roomiest;
     }
     if (best == MU_STATE_NONE) {
         mu_explain_record_node_choice(sched, resource, MU_CHOICE_NOWHERE, MU_STATE_NONE);

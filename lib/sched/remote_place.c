@@ -15,12 +15,14 @@ enum { REPLICA_CONNECTION_SCORE = 10000 };
 static void
 restrict_to_cluster_nodes(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
-    for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        if (sched->nodes[i].connection && resource->scores[i] != MU_SCORE_ABSENT) {
-            mu_score_set(sched, resource, i, -MU_SCORE_INFINITY, MU_SCORE_TOLD);
+    if (!sched->remote_bans) {
+        sched->remote_bans = mu_arena_new(sched->arena, int32_t, sched->nodes_count + 1);
+        for (uint32_t i = 0; i < sched->nodes_count; i++) {
+            sched->remote_bans[i] =
+                sched->nodes[i].connection ? -MU_SCORE_INFINITY : MU_SCORE_ABSENT;
         }
     }
-    mu_explain_add_reason(
+    mu_score_overwrite(
         sched, resource,
         &(struct mu_plan_reason){.kind = MU_REASON_MEMBERS_ONLY, .scores = sched->remote_bans});
 }
@@ -76,14 +78,6 @@ container_constraints_add(struct mu_sched *sched, struct mu_sched_resource *reso
 void
 mu_remote_place_add_constraints(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
-    if (sched->has_remote && !sched->remote_bans && sched->annotator) {
-        sched->remote_bans = mu_explain_new_scores(sched);
-        for (uint32_t i = 0; i < sched->nodes_count; i++) {
-            if (sched->nodes[i].connection) {
-                sched->remote_bans[i] = -MU_SCORE_INFINITY;
-            }
-        }
-    }
     if (resource->container) {
         container_constraints_add(sched, resource);
     }

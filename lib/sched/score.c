@@ -6,6 +6,10 @@
 
 #include "base/limits.h"
 
+/* These loops run for every pair of resource and node, and GCC does not vectorize them at -O2. */
+enum { LANES_COUNT = 4 };
+typedef int32_t lanes __attribute__((vector_size(LANES_COUNT * sizeof(int32_t))));
+
 int32_t
 mu_score_attenuate(int32_t score, float factor)
 {
@@ -58,6 +62,52 @@ mu_score_give(struct mu_sched *sched, struct mu_sched_resource *resource,
     reason.score = score;
     mu_explain_add_reason(sched, resource, &reason);
     score_add(sched, resource, node, score);
+}
+
+void
+mu_score_overwrite(struct mu_sched *sched, struct mu_sched_resource *resource,
+                   const struct mu_plan_reason *why)
+{
+    const uint32_t count = sched->nodes_count;
+    const int32_t *from = why->scores;
+    int32_t *to = resource->scores;
+    uint32_t i = 0;
+
+    for (; i + LANES_COUNT <= count; i += LANES_COUNT) {
+        lanes old;
+        lanes new;
+        lanes is_kept;
+
+        memcpy(&old, to + i, sizeof(old));
+        memcpy(&new, from + i, sizeof(new));
+        is_kept = (old == MU_SCORE_ABSENT) | (new == MU_SCORE_ABSENT);
+        new = (old & is_kept) | (new & ~is_kept);
+        memcpy(to + i, &new, sizeof(new));
+    }
+    for (; i < count; i++) {
+        to[i] = to[i] == MU_SCORE_ABSENT || from[i] == MU_SCORE_ABSENT ? to[i] : from[i];
+    }
+    mu_explain_add_reason(sched, resource, why);
+}
+
+bool
+mu_score_is_sole_maximum(const struct mu_sched *sched, const int32_t *scores, uint32_t node)
+{
+    const int32_t score = scores[node];
+    lanes sums = {0};
+    int32_t count = 0;
+    uint32_t i = 0;
+
+    for (; i + LANES_COUNT <= sched->nodes_count; i += LANES_COUNT) {
+        lanes some;
+
+        memcpy(&some, scores + i, sizeof(some));
+        sums -= some >= score; /* True is -1. */
+    }
+    for (; i < sched->nodes_count; i++) {
+        count += scores[i] >= score;
+    }
+    return count + sums[0] + sums[1] + sums[2] + sums[3] == 1;
 }
 
 static void

@@ -68,6 +68,13 @@ void mu_score_replace(struct mu_sched *sched,
                       struct mu_sched_resource *resource, const int32_t *scores,
                       const struct mu_plan_reason *why);
 
+/* Sets the scores of 'resource' alone to 'why->scores' where neither is absent. 'why' is noted. */
+void mu_score_overwrite(struct mu_sched *sched, struct mu_sched_resource *resource,
+                        const struct mu_plan_reason *why);
+
+/* Returns whether 'node' has a greater score than every other node. */
+bool mu_score_is_sole_maximum(const struct mu_sched *sched, const int32_t *scores, uint32_t node);
+
 /* Adds 'score' to 'resource' and all that is inside it, on 'node' or, for
  * MU_STATE_NONE, on every node. 'why' is noted, with node and score. */
 void mu_score_give(struct mu_sched *sched, struct mu_sched_resource *resource,

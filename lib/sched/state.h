@@ -566,7 +566,7 @@ struct mu_sched {
     uint32_t nodes_count;
     struct mu_index nodes_by_name;
     MU_VEC(uint32_t) awaited; /* Remote nodes that are about to be connected for the first time. */
-    int32_t *remote_bans; /* With reasons only: -INFINITY for every remote node. */
+    int32_t *remote_bans; /* -INFINITY for every remote node; null until it is needed. */
     int32_t *initial_scores; /* A cache of the scores that a new resource gets; or null. */
     uint32_t words; /* 64-bit words of a bit set of nodes. */
     uint32_t coordinator;
