@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/json_text.h"
 #include "api/response.h"
 #include "base/text.h"
 #include "base/time.h"
@@ -153,8 +154,10 @@ mu_api_cache_status(struct mu_api *api, size_t *ret_size)
         mu_api_override_look(api);
         answer = mu_response_make_result(mu_show_status(sight, &api->scratch));
         store(api, MU_API_CACHE_STATUS,
-              cache_make(api, false, answer ? json_dumps(answer, JSON_COMPACT) : NULL));
-        json_decref(answer);
+              cache_make(api, false, mu_json_text_make(answer)));
+        if (!api->frozen_ms) { /* A worker is about to exit. */
+            json_decref(answer);
+        }
     }
     *ret_size = api->caches[MU_API_CACHE_STATUS].size;
     return api->caches[MU_API_CACHE_STATUS].text;

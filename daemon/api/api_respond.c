@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/json_text.h"
 #include "api/response.h"
 #include "daemon/api/api_private.h"
 
@@ -14,7 +15,7 @@ respond(struct mu_api *api, uint64_t client, json_t *answer)
 {
     static const char failed[] =
         "{\"error\":{\"code\":-12,\"text\":\"cannot build the response\"}}";
-    char *text = answer ? json_dumps(answer, JSON_COMPACT) : NULL;
+    char *text = mu_json_text_make(answer);
 
     /* Agent output that is not UTF-8 cannot be encoded in JSON. */
     if (text) {
