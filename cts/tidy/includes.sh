@@ -74,6 +74,10 @@ for layer in base doc wire guard load model sched explain whatif job remote repl
                 [ "$file" = lib/base/ip.c ] ||
                     complain "$file: lib/$layer may not include <$name>"
                 ;;
+            \<sys/mman.h)
+                [ "$file" = lib/base/arena.c ] ||
+                    complain "$file: lib/$layer may not include <$name>"
+                ;;
             \<regex.h)
                 [ "$layer" = model ] ||
                     complain "$file: lib/$layer may not include <$name>"
