@@ -347,9 +347,11 @@ primary_decide(const struct mu_pg_facts *facts)
         return step_make(MU_PG_SET_SLOTS, server->slots & ~facts->peers.oversized);
     }
     /* The lag must not grow while the cluster could still promote them. A change of the mode that
-     * the cluster has not acknowledged can still be lost. */
-    if (record->is_async && facts->local.stored.is_async && (leaving & ~server->awaited)) {
-        return step_make(MU_PG_AWAIT, leaving);
+     * the cluster has not acknowledged can still be lost. A WAL sender with an old setting could
+     * get its old priority back, and then seem to have the new one. */
+    if (record->is_async && facts->local.stored.is_async && (leaving & ~server->awaited) &&
+        (server->is_applied || server->awaited != MU_PG_SENTINEL)) {
+        return step_make(MU_PG_AWAIT, server->is_applied ? leaving : MU_PG_SENTINEL);
     }
     /* A record that another node has written might not be on a majority of disks yet. */
     if (!mu_pg_record_is_equal(&next, record) ||
@@ -454,6 +456,17 @@ force_decide(const struct mu_pg_facts *facts)
 
 /* ---- A standby ---- */
 
+/* Until the cluster has acknowledged a record to someone, it can be lost, and the former one can
+ * make this node a holder again. There must be a source. */
+static bool
+is_record_durable(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+
+    return mu_pg_record_is_equal(record, &facts->local.stored) ||
+           facts->cluster.reports[__builtin_ctzll(record->primary)].serial >= record->serial;
+}
+
 static struct mu_pg_step
 repair_decide(const struct mu_pg_facts *facts, enum mu_pg_action action)
 {
@@ -464,11 +477,26 @@ repair_decide(const struct mu_pg_facts *facts, enum mu_pg_action action)
     if (record->holders & facts->self) {
         return holders_store(facts, record->holders & ~facts->self);
     }
+    if (!is_record_durable(facts)) {
+        return step_make(MU_PG_WAIT, 0);
+    }
     step.keeps_data = local->has_own_commits || local->term < record->lossy_term;
     step.action = step.keeps_data ? MU_PG_COPY : action;
     step.local.data = step.action == MU_PG_COPY ? MU_PG_COPIED : MU_PG_REWOUND;
     return step.action == MU_PG_COPY || facts->source.is_checkpointed ? step
                                                                       : step_make(MU_PG_WAIT, 0);
+}
+
+/* Only a change of its own proves that this node's copy of the record is not outdated. The primary
+ * stores each record of another node once more, so one later record must be enough. */
+static bool
+has_left_holders(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+    const struct mu_pg_record *stored = &facts->local.stored;
+
+    return !((record->holders | stored->holders) & facts->self) && stored->term == record->term &&
+           record->serial - stored->serial <= 1;
 }
 
 static struct mu_pg_step
@@ -477,8 +505,7 @@ source_follow(const struct mu_pg_facts *facts)
     const struct mu_pg_record *record = &facts->cluster.record;
     const struct mu_pg_local *local = &facts->local;
 
-    if ((record->holders & facts->self) &&
-        (local->term == 0 || facts->server.position < local->floor)) {
+    if (!has_left_holders(facts) && (local->term == 0 || facts->server.position < local->floor)) {
         return holders_store(facts, record->holders & ~facts->self);
     }
     return (struct mu_pg_step){.action = MU_PG_FOLLOW,

@@ -13,7 +13,7 @@
  *    reached the primary's position (the barrier).
  * 3. Only a holder with unaltered data is promoted, after the cluster has stored its new term.
  * 4. A standby follows a primary only if its WAL is a prefix of that primary's. Otherwise it
- *    leaves the holders, and is rewound or copied.
+ *    leaves the holders in a durable record, and is rewound or copied.
  * 5. Data that might have a commit that the primary lacks is kept, and never rewound. */
 
 #include "agents/pg/record.h"

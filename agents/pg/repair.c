@@ -533,7 +533,10 @@ mu_pg_repair_copy(struct mu_pg_agent *agent, const struct mu_pg_step *step)
         !MU_ALL(one, items, count, one->is_obsolete || location_prepare(agent, &copy, one->path)) ||
         !MU_ALL(one, items, count, location_check(agent, &copy, one)) ||
         !mu_pg_process_stop_server(agent, MU_PG_TOOL_MS) ||
-        !repair_begin(agent, MU_PG_COPYING, 0) ||
+        /* Half-rewound data must stay marked as such until it is gone. */
+        !(agent->facts.local.data == MU_PG_REWINDING
+              ? repair_begin(agent, MU_PG_REWINDING, agent->facts.local.mark)
+              : repair_begin(agent, MU_PG_COPYING, 0)) ||
         !MU_ALL(one, items, count, location_move(agent, one->path, suffix)) ||
         !data_mark(agent, MU_PG_COPYING, mark_make(agent, &copy)) ||
         !backup_run(agent, &copy, conninfo, step->local.term) || !repair_finish(agent, step)) {

@@ -311,6 +311,9 @@ repair_begin(struct node *node)
         world.saved |= commits_get(node);
         node->data = (struct data){0};
     }
+    if (node->local.data == MU_PG_REWINDING && node->process.step.action == MU_PG_COPY) {
+        return true;
+    }
     node->local.data = node->process.step.action == MU_PG_COPY ? MU_PG_COPYING : MU_PG_REWINDING;
     node->local.mark = node->data.end ? node->data.checkpoint->position : 0;
     return true;
@@ -330,6 +333,7 @@ data_overwrite(struct node *node)
                     node, "overwritten: had another database");
     if (node->process.step.action == MU_PG_COPY) {
         node->data = (struct data){.directory = MU_PG_FILES};
+        node->local.data = MU_PG_COPYING;
     } else {
         node->data.is_torn = true;
     }

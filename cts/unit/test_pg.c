@@ -214,7 +214,7 @@ START_TEST(a_holder_leaves_before_its_repair)
 {
     standby_init();
     node.source = (struct mu_pg_source_facts){.is_reachable = true, .fork = 99};
-    node.cluster.record = step_expect(MU_PG_STORE).record;
+    node.cluster.record = node.local.stored = step_expect(MU_PG_STORE).record;
     ck_assert_uint_eq(node.cluster.record.holders, OTHER);
     step_expect(MU_PG_COPY);
 }
@@ -268,11 +268,30 @@ START_TEST(an_unused_clone_is_replaced)
 {
     standby_init();
     node.cluster.record.holders = OTHER;
-    node.local = (struct mu_pg_local){0};
+    node.local = (struct mu_pg_local){.stored = node.cluster.record};
     node.source = (struct mu_pg_source_facts){.is_reachable = true, .fork = 100};
     step_expect(MU_PG_FOLLOW);
     node.server.directory = MU_PG_UNUSED;
     step_expect(MU_PG_COPY);
+}
+END_TEST
+
+START_TEST(altered_data_waits_for_a_durable_record)
+{
+    standby_init();
+    node.cluster.reports[1].serial = node.cluster.record.serial++;
+    node.cluster.record.holders = OTHER;
+    node.server.position = node.local.floor - 1;
+    node.source = (struct mu_pg_source_facts){.is_reachable = true, .fork = 100};
+    step_expect(MU_PG_STORE);
+    node.local.data = MU_PG_FORKED;
+    step_expect(MU_PG_WAIT);
+    node.cluster.reports[1].serial++;
+    step_expect(MU_PG_COPY);
+    node.local.data = MU_PG_INTACT;
+    node.cluster.record = node.local.stored = step_expect(MU_PG_STORE).record;
+    node.cluster.record.serial++;
+    step_expect(MU_PG_FOLLOW);
 }
 END_TEST
 
@@ -289,6 +308,7 @@ START_TEST(a_timeline_from_a_promotion_by_hand_is_not_trusted)
     ck_assert_uint_eq(step_expect(MU_PG_CLAIM).record.copy_term, 7);
     node.is_promoting = false;
     node.cluster.record.holders = OTHER;
+    node.cluster.reports[1].serial = node.cluster.record.serial;
     step_expect(MU_PG_COPY);
 }
 END_TEST
@@ -331,6 +351,9 @@ START_TEST(the_asynchronous_mode_is_used_only_once_it_is_stored)
     step_expect(MU_PG_STORE);
     node.local.stored = node.cluster.record;
     ck_assert_uint_eq(step_expect(MU_PG_AWAIT).nodes, OTHER);
+    node.server.awaited = 0;
+    node.server.is_applied = false;
+    ck_assert(step_expect(MU_PG_AWAIT).nodes == MU_PG_SENTINEL);
 }
 END_TEST
 
@@ -372,6 +395,7 @@ main(void)
     tcase_add_test(tests, a_standby_leaves_a_doubt_to_the_primary);
     tcase_add_test(tests, a_closed_backup_is_not_promoted);
     tcase_add_test(tests, an_unused_clone_is_replaced);
+    tcase_add_test(tests, altered_data_waits_for_a_durable_record);
     tcase_add_test(tests, a_timeline_from_a_promotion_by_hand_is_not_trusted);
     tcase_add_test(tests, priorities_are_withdrawn_among_three_standbys);
     tcase_add_test(tests, an_asynchronous_holder_returns_only_if_it_streams);
