@@ -1364,7 +1364,7 @@ START_TEST(a_node_that_a_drill_has_fenced_is_in_standby_at_once)
     struct mu_procedures *record = &state.jobs.procedures;
     struct mu_state_fence *fence = mu_state_add_fence(&state, 1);
 
-    record->current = (struct mu_procedure){.kind = MU_PROCEDURE_DRILL, .owner = 1};
+    record->current = (struct mu_procedure){.kind = MU_PROCEDURE_DRILL, .owner = 1, .until_ms = 9};
     record->drill = (struct mu_drill_record){
         .owner = 1, .method = MU_DRILL_FENCE, .origin = "b", .progress.stage = MU_DRILL_LEAVING};
     fence->target_id = 2;
@@ -1372,6 +1372,9 @@ START_TEST(a_node_that_a_drill_has_fenced_is_in_standby_at_once)
     ck_assert(!has_standby(1));
     fence->state = MU_FENCE_DONE;
     ck_assert(has_standby(1) && !has_standby(0));
+    state.wall_ms = record->current.until_ms;
+    ck_assert(!has_standby(1));
+    state.wall_ms--;
     record->drill.progress.is_fenced = record->drill.progress.is_applied = true;
     ck_assert(!has_standby(1));
 }

@@ -26,5 +26,10 @@ mu_drill_fence_find_standby(const struct mu_state *state)
                                  drill->progress.stage == MU_DRILL_LEAVING &&
                                  !(drill->progress.is_fenced && drill->progress.is_applied);
 
-    return is_unconfigured && mu_drill_fence_is_done(state) ? drill->origin : NULL;
+    /* It must end even if no step can be stored. */
+    if (!is_unconfigured ||
+        !mu_procedure_is_unexpired(&state->jobs.procedures.current, state->wall_ms)) {
+        return NULL;
+    }
+    return mu_drill_fence_is_done(state) ? drill->origin : NULL;
 }

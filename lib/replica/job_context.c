@@ -12,6 +12,7 @@
 #include "model/rule.h"
 #include "model/series_name.h"
 #include "replica/apply.h"
+#include "replica/drill_fence.h"
 #include "replica/feature.h"
 #include "replica/fence_lease.h"
 #include "replica/job_context.h"
@@ -164,7 +165,8 @@ node_ineligible_reason(const struct builder *builder, const struct mu_state_node
     if (mu_update_is_node_drained(&builder->state->jobs.update, node->name)) {
         return "node is being updated";
     }
-    if (mu_safety_is_said_of(builder->state, node, "standby")) {
+    if (mu_safety_is_said_of(builder->state, node, "standby") ||
+        mu_text_equal_or_null(mu_drill_fence_find_standby(builder->state), node->name)) {
         return "node is in standby";
     }
     if (!node->is_remote && mu_fence_lease_status(node).state == MU_LEASE_LAPSED) {

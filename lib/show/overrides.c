@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "model/override.h"
+#include "replica/drill_fence.h"
 #include "show/show.h"
 
 /* The command that ends it before its time. */
@@ -86,10 +87,14 @@ transient_add(const struct mu_status_context *sight, json_t *overrides,
               struct mu_arena *scratch)
 {
     const struct mu_status *status = sight->snapshot->status;
+    const char *drilled = sight->state ? mu_drill_fence_find_standby(sight->state) : NULL;
 
     for (uint32_t i = 0; i < status->nodes_count; i++) {
         const struct mu_status_node *node = &status->nodes[i];
 
+        if (mu_text_equal_or_null(drilled, node->name)) {
+            continue;
+        }
         for (uint32_t k = 0; k < node->attributes_count; k++) {
             bool is_on;
 
