@@ -77,6 +77,7 @@ string_write(struct output *output, const char *text, size_t length)
 static void value_write(struct output *output, json_t *json);
 
 static void
+/* NOLINTNEXTLINE(misc-no-recursion): as deep as the response, like json_dumps(). */
 object_write(struct output *output, json_t *object)
 {
     void *first = json_object_iter(object);
@@ -94,6 +95,7 @@ object_write(struct output *output, json_t *object)
 }
 
 static void
+/* NOLINTNEXTLINE(misc-no-recursion): as deep as the response, like json_dumps(). */
 value_write(struct output *output, json_t *json)
 {
     char number[INTEGER_SIZE];
