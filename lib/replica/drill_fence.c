@@ -28,7 +28,7 @@ mu_drill_fence_find_standby(const struct mu_state *state)
 
     /* It must end even if no step can be stored. */
     if (!is_unconfigured ||
-        !mu_procedure_is_unexpired(&state->jobs.procedures.current, state->wall_ms)) {
+        mu_procedure_find_active(&state->jobs, state->wall_ms).owner != drill->owner) {
         return NULL;
     }
     return mu_drill_fence_is_done(state) ? drill->origin : NULL;
