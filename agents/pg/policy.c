@@ -262,6 +262,22 @@ record_update(const struct mu_pg_facts *facts)
     return next;
 }
 
+/* A holder that lacks commits which were acknowledged without it can still be promoted. Until all
+ * holders have passed a barrier, this data can therefore become their last copy. */
+static struct mu_pg_step
+own_commits_decide(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+    const mu_pg_nodes standbys = record->holders & ~facts->self;
+    struct mu_pg_local local = facts->local;
+
+    if (standbys && facts->progress.barrier_serial != record->serial) {
+        return step_make(MU_PG_SET_BARRIER, 0);
+    }
+    local.has_own_commits = false;
+    return standbys & ~facts->peers.at_barrier ? step_make(MU_PG_WAIT, 0) : local_save(local);
+}
+
 /* Backends learn from the checkpointer whether there are synchronous standbys at all, so the
  * barrier of the first one follows a checkpoint. pg_rewind needs one on the new timeline. */
 static struct mu_pg_step
@@ -282,7 +298,7 @@ barrier_decide(const struct mu_pg_facts *facts)
         !facts->progress.is_checkpointing) {
         return step_make(MU_PG_CHECKPOINT, 0);
     }
-    return step_make(MU_PG_WAIT, 0);
+    return facts->local.has_own_commits ? own_commits_decide(facts) : step_make(MU_PG_WAIT, 0);
 }
 
 /* A change can take effect although its writer never learns that. With the doubt saved first, the
@@ -418,8 +434,11 @@ promotion_decide(const struct mu_pg_facts *facts)
         return step_make(MU_PG_SET_SLOTS, slots);
     }
     if (!mu_pg_policy_is_authorized(facts)) {
-        return local_save((struct mu_pg_local){
-            .stored = local.stored, .term = record->term, .floor = local.floor, .may_write = true});
+        return local_save((struct mu_pg_local){.stored = local.stored,
+                                               .term = record->term,
+                                               .floor = local.floor,
+                                               .may_write = true,
+                                               .has_own_commits = local.has_own_commits});
     }
     return step_make(server->is_applied || !server->is_responding ? MU_PG_PROMOTE : MU_PG_WAIT, 0);
 }
@@ -508,12 +527,14 @@ source_follow(const struct mu_pg_facts *facts)
     if (!has_left_holders(facts) && (local->term == 0 || facts->server.position < local->floor)) {
         return holders_store(facts, record->holders & ~facts->self);
     }
+    /* That this primary has the own commits does not mean that the next one will. */
     return (struct mu_pg_step){.action = MU_PG_FOLLOW,
                                .local = {.stored = local->stored,
                                          .term = record->term,
                                          .floor = facts->server.position,
                                          .mark = record->timeline,
-                                         .data = local->data}};
+                                         .data = local->data,
+                                         .has_own_commits = local->has_own_commits}};
 }
 
 static bool

@@ -56,7 +56,7 @@ struct mu_pg_local {
     uint64_t mark;              /* Identifies data under repair; else the timeline of 'term'. */
     enum mu_pg_data data;
     bool may_write;       /* From a promotion until standby.signal exists again. */
-    bool has_own_commits; /* It might have acknowledged commits without its standbys. */
+    bool has_own_commits; /* It might have acknowledged commits that a holder lacks. */
 };
 
 enum mu_pg_phase {

@@ -75,7 +75,7 @@ MUTANTS = [
     # A standby.
     mutant("leave-if-restored", "facts->server.position < local->floor", fault="restore"),
     mutant("leave-if-unknown", "local->term == 0", fault="reinstall"),
-    mutant("keep-own-commits", "local->has_own_commits", fault="promote by hand"),
+    mutant("keep-own-commits", "local->has_own_commits ||", "", fault="promote by hand"),
     mutant("keep-lossy", "local->term < record->lossy_term"),
     mutant("rewind-checkpoint", "facts->source.is_checkpointed", "true"),
     mutant("unfinished-repair", "facts->local.data < MU_PG_FORKED", "facts->local.data != MU_PG_FORKED"),
@@ -115,6 +115,14 @@ MUTANTS = [
              "leaving & ~server->awaited"),
     directed("uncovered-in-doubt", "commits_without_an_unconfirmed_holder_are_kept",
              "covered == facts->self"),
+    directed("own-commits-follow", "own_commits_are_kept_after_following_a_primary",
+             "= local->has_own_commits}", "= false}"),
+    directed("own-commits-promote", "own_commits_are_kept_until_all_holders_have_them",
+             "= local.has_own_commits}", "= false}"),
+    directed("own-commits-barrier", "own_commits_are_kept_until_all_holders_have_them",
+             "standbys && facts->progress.barrier_serial != record->serial"),
+    directed("own-commits-holders", "own_commits_are_kept_until_all_holders_have_them",
+             "standbys & ~facts->peers.at_barrier"),
     directed("async-near", "an_asynchronous_holder_returns_only_if_it_streams", "& facts->peers.near", ""),
 ]
 

@@ -371,6 +371,43 @@ START_TEST(commits_without_an_unconfirmed_holder_are_kept)
 }
 END_TEST
 
+/* Seed 1006532 of the simulator. */
+START_TEST(own_commits_are_kept_after_following_a_primary)
+{
+    standby_init();
+    node.source = (struct mu_pg_source_facts){.is_reachable = true, .fork = 100};
+    node.local.has_own_commits = true;
+    node.local = step_expect(MU_PG_FOLLOW).local;
+    node.cluster.record.term = node.cluster.reports[1].term = 6;
+    node.cluster.record.holders = OTHER;
+    node.cluster.reports[1].serial = node.cluster.record.serial;
+    node.source.fork = node.server.position - 1;
+    ck_assert(step_expect(MU_PG_COPY).keeps_data);
+}
+END_TEST
+
+START_TEST(own_commits_are_kept_until_all_holders_have_them)
+{
+    struct mu_pg_local local;
+
+    promotion_init();
+    node.local.may_write = false;
+    node.local.has_own_commits = true;
+    local = step_expect(MU_PG_SAVE).local;
+    primary_init();
+    node.local = local;
+    node.cluster.record.has_replicated = node.local.stored.has_replicated = true;
+    node.server.checkpoint_timeline = node.server.timeline;
+    node.peers.at_barrier = OTHER;
+    step_expect(MU_PG_SET_BARRIER);
+    node.progress.barrier_serial = node.cluster.record.serial;
+    node.peers.at_barrier = 0;
+    step_expect(MU_PG_WAIT);
+    node.peers.at_barrier = OTHER;
+    ck_assert(!step_expect(MU_PG_SAVE).local.has_own_commits);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -401,6 +438,8 @@ main(void)
     tcase_add_test(tests, an_asynchronous_holder_returns_only_if_it_streams);
     tcase_add_test(tests, the_asynchronous_mode_is_used_only_once_it_is_stored);
     tcase_add_test(tests, commits_without_an_unconfirmed_holder_are_kept);
+    tcase_add_test(tests, own_commits_are_kept_after_following_a_primary);
+    tcase_add_test(tests, own_commits_are_kept_until_all_holders_have_them);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);
