@@ -195,6 +195,7 @@ starts_check(struct look *look, uint32_t start)
 {
     const struct mu_plan *plan = look->plan;
     const struct mu_action *action = &plan->actions[start];
+    const char *counted = ""; /* The last instance with a name of its own. */
     int32_t active = 0;
 
     for (uint32_t i = 0; i < plan->before_count; i++) {
@@ -215,7 +216,9 @@ starts_check(struct look *look, uint32_t start)
                                look->snapshot->status->nodes[place->node].name);
             return;
         }
-        active += !is_started(plan, place);
+        /* A unique instance takes one place of clone-max, on however many nodes it is active. */
+        active += !is_started(plan, place) && strcmp(place->resource, counted) != 0;
+        counted = place->instance ? "" : place->resource;
     }
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         active += is_start(&plan->actions[i]) &&
@@ -313,6 +316,14 @@ meta_of(const struct mu_action *action, const char *name)
     return "";
 }
 
+/* A surplus instance of an anonymous clone is stopped under the name in its history. */
+static bool
+is_same_instance(const struct mu_plan_placement *place, const struct mu_action *action)
+{
+    return place->instance &&
+           strcmp(place->instance, action->instance ? action->instance : action->op.resource) == 0;
+}
+
 /* Tells whether the instance has left its node, or its role, before a start or
  * promotion begins. */
 static bool
@@ -331,7 +342,8 @@ is_ended(const struct look *look, const struct mu_plan_placement *place,
                                 (is_promotion && end->task == MU_TASK_DEMOTE);
 
         if (is_end && end->node == place->node &&
-            (!end->op.resource || strcmp(end->op.resource, place->resource) == 0) &&
+            (!end->op.resource || strcmp(end->op.resource, place->resource) == 0 ||
+             is_same_instance(place, end)) &&
             comes_before(look, i, start)) {
             return true;
         }
