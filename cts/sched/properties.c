@@ -616,7 +616,11 @@ worst_follow(const struct look *look, const struct mu_snapshot *now,
 
     mu_text_buffer_init(&found, look->arena);
     for (unsigned plans = 0; found.length == 0; plans++) {
-        next.snapshot = now;
+        struct mu_snapshot *later = mu_arena_copy(look->arena, now, sizeof(*now));
+
+        /* Only their times order the results of two nodes. */
+        later->now_ms++;
+        next.snapshot = now = later;
         next.plan = mu_sched_plan(look->arena, now, MU_SCHED_BARE);
         if (is_quiet(next.plan)) {
             return;
