@@ -267,7 +267,7 @@ started_check(const struct inspection *inspection, uint32_t begun)
     }
 }
 
-/* Marks what nothing real comes before. */
+/* Marks what nothing real comes before. The fencing of a guest is real: it changes the status. */
 static bool *
 ready_find(const struct inspection *inspection)
 {
@@ -282,8 +282,10 @@ ready_find(const struct inspection *inspection)
             bool may = !is_ready[i];
 
             for (uint32_t k = 0; k < action->after_count && may; k++) {
-                may = is_ready[action->after[k]] &&
-                      inspection->plan->actions[action->after[k]].kind == MU_ACTION_PSEUDO;
+                const struct mu_action *first = &inspection->plan->actions[action->after[k]];
+
+                may = is_ready[action->after[k]] && first->kind == MU_ACTION_PSEUDO &&
+                      !mu_plan_is_implied_fencing(first);
             }
             is_ready[i] |= may;
             is_moving |= may;
