@@ -919,6 +919,37 @@ failure_note(struct mu_history *history, enum mu_answer answer)
     }
 }
 
+/* Returns whether 'other' has stopped or restarted since the operation that is replayed. The stop
+ * that ends a live migration does not count, because 'other' is then active without a new start. */
+static bool
+has_cycled_since(const struct mu_history *history, const struct mu_sched_resource *other)
+{
+    bool has_cycled = false;
+
+    for (uint32_t i = 0; i < history->sched->nodes_count; i++) {
+        const struct mu_status_resource *known =
+            mu_history_find(history->sched->nodes[i].status, other->name);
+        const bool is_here = i == history->node;
+        int32_t start = -1;
+        int32_t stop = -1;
+
+        if (known) {
+            mu_history_active_range(known, &start, &stop);
+        }
+        if (start > stop) {
+            if (known->ops[start].task != MU_OP_TASK_START ||
+                !is_newer(&known->ops[start], history->op, is_here)) {
+                return false;
+            }
+            has_cycled = true;
+        } else if (stop >= 0) {
+            has_cycled |=
+                known->ops[stop].rc == MU_RC_OK && is_newer(&known->ops[stop], history->op, is_here);
+        }
+    }
+    return has_cycled;
+}
+
 static void
 op_failed(struct mu_history *history)
 {
@@ -946,13 +977,18 @@ op_failed(struct mu_history *history)
         return;
     }
     if (history->status == MU_OP_STATUS_NOT_CONNECTED && node->connection &&
-        node->connection->is_managed && !node->is_live) {
+        node->connection->is_managed && !node->is_live &&
+        !has_cycled_since(history, node->connection)) {
         node->connection->is_failed = true;
     }
     if (answer == MU_ANSWER_RESTART_CONTAINER && history->op->task == MU_OP_TASK_STOP) {
         op_done(history, history->op->expected_rc); /* The container's stop will see to it. */
         resource->is_failure_ignored = true;
-        history->answer = history->answer <= MU_ANSWER_RESTART ? answer : history->answer;
+        /* Nothing replaces the failure if the resource does not start on this node again. */
+        if (history->answer <= MU_ANSWER_RESTART &&
+            !has_cycled_since(history, resource->container)) {
+            history->answer = answer;
+        }
         return;
     }
     if (answer == MU_ANSWER_IGNORE) {
