@@ -97,6 +97,17 @@ is_down(const struct mu_sched_node *node)
     return !node->is_online && !node->is_unclean;
 }
 
+/* No start waits for a recurring monitor. Where a promotable clone is known decides which promotion
+ * scores count, so its probe is planned again, and flight_act() finds it. */
+static bool
+replaces_probe(struct mu_sched_resource *resource, const struct mu_status_flight *flight)
+{
+    const struct mu_sched_resource *clone = mu_state_clone_of(resource);
+
+    return flight->op.interval_ms == 0 && !(clone && clone->traits->is_promotable &&
+                                            mu_action_verb_of(flight->op.name) == MU_VERB_MONITOR);
+}
+
 /* What starts counts as started; what stops is still there and will go. */
 static void
 flight_count(struct mu_sched *sched, const struct mu_status_flight *flight)
@@ -112,7 +123,9 @@ flight_count(struct mu_sched *sched, const struct mu_status_flight *flight)
         resource->pending_task = flight->op.name;
         resource->pending_node = flight->node;
     }
-    mu_history_add_known(resource, flight->node);
+    if (replaces_probe(resource, flight)) {
+        mu_history_add_known(resource, flight->node);
+    }
     if (verb == MU_VERB_START) {
         active_count(sched, resource, flight->node, MU_ROLE_STARTED);
         resource->is_start_pending = false;
