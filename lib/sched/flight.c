@@ -25,11 +25,40 @@ is_lost(const struct mu_sched *sched, const struct mu_status_flight *flight)
     return node->is_unclean || !node->is_online;
 }
 
+/* An operation does not name the instance of an anonymous clone. Returns the instance of 'resource'
+ * that is inactive on the node, but is to be probed there or has migrated away; or 'resource'. */
+static struct mu_sched_resource *
+inactive_instance_find(struct mu_sched_resource *resource, const struct mu_status_flight *flight)
+{
+    const struct mu_sched_resource *clone = mu_state_clone_of(resource);
+    const enum mu_verb verb =
+        flight->op.interval_ms == 0 ? mu_action_verb_of(flight->op.name) : MU_VERB_NONE;
+
+    for (uint32_t i = 0; clone && !resource->is_unique && i < clone->children_count; i++) {
+        struct mu_sched_resource *other = clone->children[i];
+
+        for (uint32_t j = 0; j < other->children_count; j++) {
+            if (other->children[j]->config == resource->config) {
+                other = other->children[j];
+                break;
+            }
+        }
+        if (other->config == resource->config &&
+            ((verb == MU_VERB_MONITOR && mu_action_find(other, mu_key(verb), flight->node)) ||
+             (verb == MU_VERB_STOP && other->dangling &&
+              mu_state_has_node(other->dangling, flight->node)))) {
+            return other;
+        }
+    }
+    return resource;
+}
+
 static struct mu_sched_resource *
 resource_of(struct mu_sched *sched, const struct mu_status_flight *flight,
             uint32_t node)
 {
     struct mu_status_resource known = {.id = flight->op.resource};
+    struct mu_sched_resource *found;
 
     /* The instance that the flight was counted for, if there is one. */
     for (size_t i = 0; i < sched->nodes[node].running.count; i++) {
@@ -40,7 +69,8 @@ resource_of(struct mu_sched *sched, const struct mu_status_flight *flight,
             return resource;
         }
     }
-    return mu_setup_find_known(sched, node, &known, MU_STATE_NONE);
+    found = mu_setup_find_known(sched, node, &known, MU_STATE_NONE);
+    return found ? inactive_instance_find(found, flight) : NULL;
 }
 
 static bool
