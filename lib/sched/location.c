@@ -442,13 +442,14 @@ find(struct mu_sched *sched, struct mu_sched_resource *resource)
         return;
     }
     if (resource->lock_node != MU_STATE_NONE) {
-        if (resource->running_on.count > 0 && !resource->pending_task) {
+        if (resource->running_on.count > 0 &&
+            (!resource->pending_task || resource->pending_node != resource->lock_node)) {
             end(sched, resource, resource->lock_node,
                 "it is active, so its shutdown "
                 "lock is released");
         }
         if (resource->running_on.count > 0) {
-            /* What is in flight ends the lock with its result. */
+            /* What is in flight on that node ends the lock with its result. */
             resource->lock_node = MU_STATE_NONE;
         }
         return;
