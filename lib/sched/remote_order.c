@@ -260,6 +260,8 @@ guest_will_stop(const struct mu_sched_node *guest)
 
     return guest->needs_reset || guest->is_unclean || container->is_failed ||
            container->next_role == MU_ROLE_STOPPED ||
+           (container->migrate_target != MU_STATE_NONE && container->pending_task &&
+            mu_action_verb_of(container->pending_task) == MU_VERB_MIGRATE_TO) ||
            (container->assigned != MU_STATE_NONE &&
             !mu_state_runs_on(container, container->assigned));
 }
