@@ -8,7 +8,7 @@ usage: properties.py [--worst] [FIRST-LAST | FILE...], in the build folder
 With --worst: at what follows when an action fails, or its node is lost meanwhile.
 With --conformance alone: the conformance cases of tiers 1 and 2 and those of bundles, in
 both ways. Without arguments: the seeds 1-1000 and, for remote nodes, 139588 and 190001-190100 of
-generate.py; for bundles, BUNDLE_SEEDS. The scenarios look at
+generate.py; for bundles, BUNDLE_SEEDS; and the seeds that have failed. The scenarios look at
 themselves (run_sched)."""
 
 import json
@@ -27,6 +27,13 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 TIER_MAX = 2
 BATCH_COUNT = 500
 BUNDLE_SEEDS = ["200001-200150", "200275-200275", "200392-200392", "250001-250050"]
+# Seeds that have failed, without and with --worst.
+FIXED_SEEDS = [128201, 130042, 172901, 195144, 196179, 230032]
+FIXED_WORST_SEEDS = [120960, 180046, 196122]
+
+
+def spans(seeds):
+    return [f"{seed}-{seed}" for seed in seeds]
 
 
 def exceptions():
@@ -78,7 +85,10 @@ def main():
         print(__doc__, file=sys.stderr)
         return 2
     else:
-        rounds = [(program, words or ["1-1000", "139588-139588", "190001-190100", *BUNDLE_SEEDS])]
+        rounds = [(program, words or ["1-1000", "139588-139588", "190001-190100", *BUNDLE_SEEDS,
+                                      *spans(FIXED_SEEDS)])]
+    if not sys.argv[1:]:
+        rounds.append(([PROGRAM, "--worst"], spans(FIXED_WORST_SEEDS)))
     known = exceptions()
     failed = set()
     looked = set()
