@@ -435,6 +435,18 @@ def rather_apart(case):
             yield case.without(link.constraint, is_said=True)
 
 
+def negative_member_priority(case):
+    """Pacemaker 2.1.5 takes the negative priority of a member for a negative
+    promotion score, and never promotes the cloned group. In Muster a priority
+    only decides which resources run if not all can."""
+    pairs = [pair for clone in case.cib.iter("clone")
+             if meta_of(clone).get("promotable") == "true"
+             for pair in clone.iterfind("group//nvpair[@name='priority']")
+             if is_negative(pair.get("value"))]
+    if pairs:
+        yield case.without(*pairs)
+
+
 def by_name_first(case):
     """What must be with one and would rather be with another resource too:
     first the duty is heeded, then the wish. Pacemaker 2.1.5 goes by priority,
@@ -560,7 +572,8 @@ CLASSES = [
     blocked_with_group, inner_member, apart_interleaved, rather_apart,
     cornered, apart_by_role, promoted_wish, by_name_first, chained, knotted,
     full_clone_wish, promoted_group, ordered_twice, no_room_anywhere,
-    group_in_line, incomparable_nodes, *explained_bundles.CLASSES]
+    group_in_line, incomparable_nodes, negative_member_priority,
+    *explained_bundles.CLASSES]
 # What these are about never changes where anything is placed.
 CLASSES_OF_ACTIONS = [told_by_failure, ordered_gap, pending_on_lost,
                       partly_promoted, beside_blocked,

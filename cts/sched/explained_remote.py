@@ -89,5 +89,15 @@ def removed_on_fail(case: Case) -> Iterator[Trial]:
         yield case.without(*pairs)
 
 
+def requires_absent_fencing(case: Case) -> Iterator[Trial]:
+    """Without fencing, a resource that might be active on a failed guest waits until the guest's
+    container has stopped. Pacemaker 2.1.5 omits that wait for requires=fencing. Muster does not."""
+    pairs = [pair for pair in case.cib.iter("nvpair")
+             if (pair.get("name"), pair.get("value")) == ("requires", "fencing")]
+    has_guest = case.cib.find(".//nvpair[@name='remote-node']") is not None
+    if pairs and has_guest and case.option("stonith-enabled") == "false":
+        yield case.without(*pairs)
+
+
 CLASSES = [nameless_node, unread_mode, into_closed_guest, active_twice_in_move,
-           stranded_in_group, fenced_without_quorum, removed_on_fail]
+           stranded_in_group, fenced_without_quorum, removed_on_fail, requires_absent_fencing]
