@@ -253,6 +253,21 @@ is_started(const struct mu_plan *plan, const struct mu_plan_placement *place)
     return false;
 }
 
+/* An ordering can repeat the promotion of an instance that is promoted already. */
+static bool
+is_promoted_again(const struct mu_plan *plan, const struct mu_plan_placement *place)
+{
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        const struct mu_action *action = &plan->actions[i];
+
+        if (action->kind == MU_ACTION_RESOURCE && action->task == MU_TASK_PROMOTE &&
+            !action->in_flight && action->node == place->node && is_same(place, action)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 promotes_check(struct look *look, uint32_t promote)
 {
@@ -267,7 +282,7 @@ promotes_check(struct look *look, uint32_t promote)
             place->node != MU_PLAN_NONE && place->role == MU_ROLE_PROMOTED &&
             place->primitive == action->primitive &&
             place->node != action->node && !is_ended(look, place, promote) &&
-            !may_be_left(look, place);
+            !may_be_left(look, place) && !is_promoted_again(plan, place);
     }
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         promoted += plan->actions[i].task == MU_TASK_PROMOTE &&
