@@ -50,6 +50,8 @@ instances_make(struct mu_sched *sched, struct mu_plan *plan)
             instances[resource->children[j]->index].member = j;
         }
     }
+    plan->reasons = sched->reasons.items;
+    plan->reasons_count = (uint32_t)sched->reasons.count;
     plan->instances = instances;
     plan->instances_count = (uint32_t)sched->resources.count;
     return instances;
@@ -488,14 +490,18 @@ is_by_place(const struct mu_sched_action *action, const char *cause)
 
 static void
 annotate_actions(struct mu_sched *sched, struct mu_sched_action *const *ordered,
-                 struct mu_action *actions, struct mu_plan *plan)
+                 struct mu_action *actions, struct mu_plan_instance *instances,
+                 struct mu_plan *plan)
 {
     struct mu_why why = {sched->arena, sched->snapshot, plan};
-    struct mu_plan_instance *instances;
 
-    plan->reasons = sched->reasons.items;
-    plan->reasons_count = (uint32_t)sched->reasons.count;
-    instances = instances_make(sched, plan);
+    for (size_t i = 0; i < sched->resources.count; i++) {
+        const struct mu_sched_resource *resource = sched->resources.items[i];
+
+        instances[i].outcome = mu_state_runs_on(resource, resource->assigned)
+                                   ? resource->assigned
+                                   : mu_state_current_node(sched, resource);
+    }
     for (size_t i = 0; i < sched->resources.count; i++) {
         const struct mu_sched_action *action =
             blocked_find(sched->resources.items[i]);
@@ -547,7 +553,7 @@ const struct mu_plan *
 mu_annotate_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                  unsigned flags)
 {
-    static const struct mu_sched_annotator annotator = {annotate_actions,
+    static const struct mu_sched_annotator annotator = {instances_make, annotate_actions,
                                                         annotate_placements};
 
     return mu_sched_run(arena, snapshot, flags, &annotator);

@@ -825,14 +825,6 @@ nowhere_text(const struct mu_why *why, uint32_t instance)
     return text.data;
 }
 
-/* It will be active once the plan is carried out. */
-static bool
-runs_after(const struct mu_why *why, uint32_t instance)
-{
-    return MU_ANY(item, why->plan->after, why->plan->after_count,
-                  item->index == instance && item->node != MU_PLAN_NONE);
-}
-
 /* The colocation that alone keeps 'instance' from all other nodes that could
  * run something: it follows another resource. Null: that is not so. */
 static const char *
@@ -1203,7 +1195,7 @@ blocked_state(const struct mu_why *why, uint32_t instance)
 {
     const struct mu_plan_instance *about = &why->plan->instances[instance];
 
-    if (!runs_after(why, instance)) {
+    if (about->outcome == MU_PLAN_NONE) {
         return "cannot start";
     }
     if (about->active_count > 1) {
@@ -1240,16 +1232,22 @@ mu_why_instance(const struct mu_why *why, uint32_t instance)
                             node_name(why, about->current),
                             mu_why_everywhere(why, instance));
     }
+    if (about->node == MU_PLAN_NONE && about->outcome != MU_PLAN_NONE) {
+        return mu_text_make(why->arena, "cannot be stopped on %s now, but must stop: %s",
+                            node_name(why, about->outcome), nowhere_text(why, instance));
+    }
     if (about->node == MU_PLAN_NONE) {
         return mu_text_make(why->arena, "%s: %s%s%s",
                             about->current == MU_PLAN_NONE ? "is stopped" : "will be stopped",
                             nowhere_text(why, instance), about->retry_ms != 0 ? "; " : "",
                             mu_why_retry(why, instance));
     }
-    if (about->blocked && about->current == about->node &&
-        !runs_after(why, instance)) {
+    /* Fencing stops even an unmanaged resource. */
+    if ((about->blocked || !about->is_managed) && about->current == about->node &&
+        about->outcome == MU_PLAN_NONE) {
         return mu_text_make(why->arena, "will be stopped on %s and cannot restart: %s",
-                            node_name(why, about->node), about->blocked);
+                            node_name(why, about->node),
+                            about->blocked ? about->blocked : mu_why_kept(why, instance));
     }
     mu_text_buffer_init(&text, why->arena);
     if (!about->blocked) {

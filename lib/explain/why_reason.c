@@ -349,6 +349,18 @@ will_be_promoted(const struct mu_why *why, uint32_t instance)
     return all[instance].role_after == MU_ROLE_PROMOTED;
 }
 
+/* An instance that has no node stays active if its stop is blocked. */
+static const char *
+unplaced_text(const struct mu_why *why, uint32_t instance)
+{
+    uint32_t node = why->plan->instances[instance].outcome;
+
+    return node == MU_PLAN_NONE || mu_why_part(why, instance) != instance
+               ? "which cannot run"
+               : mu_text_make(why->arena, "which may not run but is still active on %s",
+                              node_name(why, node));
+}
+
 /* Where the other end of a colocation is to be. If nowhere, '*ret_root' is its
  * root_text(). */
 static const char *
@@ -357,8 +369,7 @@ where_text(const struct mu_why *why, const struct mu_plan_reason *reason, const 
     bool is_promoted = reason->numbers[0] == MU_ROLE_PROMOTED;
     const char *verb =
         is_promoted ? "which is promoted" : "which is placed";
-    const char *held = NULL;
-    bool is_kept = false;
+    const struct mu_plan_instance *last = NULL;
     uint32_t first = 0;
     uint32_t end = why->plan->instances_count;
     struct mu_text_buffer nodes;
@@ -377,8 +388,7 @@ where_text(const struct mu_why *why, const struct mu_plan_reason *reason, const 
             (is_promoted && !will_be_promoted(why, i))) {
             continue;
         }
-        is_kept = !one->is_managed && one->current == MU_PLAN_NONE;
-        held = one->blocked;
+        last = one;
         if (count < NODES_TOLD_MAX) {
             mu_text_buffer_add(&nodes, "%s%s", count > 0 ? ", " : "",
                                node_name(why, one->node));
@@ -387,14 +397,17 @@ where_text(const struct mu_why *why, const struct mu_plan_reason *reason, const 
     }
     if (count == 0) {
         *ret_root = root_text(why, reason->other, is_promoted);
-        return is_promoted ? "which has no promoted instance" : "which cannot run";
+        return is_promoted ? "which has no promoted instance" : unplaced_text(why, reason->other);
     }
-    if (count == 1 && is_kept) {
+    if (count == 1 && !last->is_managed && last->current == MU_PLAN_NONE) {
         return "which is unmanaged and stopped";
     }
-    if (count == 1 && held) {
+    if (count == 1 && last->blocked) {
         return mu_text_make(why->arena, "which is placed on %s but cannot %s",
                             nodes.data, is_promoted ? "be promoted" : "start");
+    }
+    if (count == 1 && last->outcome != last->node) {
+        return mu_text_make(why->arena, "which is placed on %s but cannot run there", nodes.data);
     }
     if (count > NODES_TOLD_MAX) {
         mu_text_buffer_add(&nodes, " and %u more", count - NODES_TOLD_MAX);

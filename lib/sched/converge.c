@@ -98,6 +98,7 @@ placement_keep(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         instances[i] = plan->instances[i];
         if (instances[i].config != MU_PLAN_NONE && is_left[instances[i].config]) {
             instances[i].node = instances[i].current;
+            instances[i].outcome = instances[i].current;
             instances[i].role_after = instances[i].role_before;
             instances[i].choice = MU_CHOICE_LEFT;
         }

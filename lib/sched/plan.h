@@ -263,6 +263,7 @@ struct mu_plan_instance {
     uint32_t reason_first; /* Index into plan->reasons, or NONE. */
     uint32_t node;         /* Where it shall be, or NONE. */
     uint32_t current;      /* Where it is active, or NONE. */
+    uint32_t outcome;      /* Where it is active after the plan: 'node' if it is there; or NONE. */
     uint32_t active_count; /* On how many nodes it is active. */
     uint32_t next;         /* The next best node, or NONE. */
     enum mu_choice choice;

@@ -777,6 +777,7 @@ mu_result_make(struct mu_sched *sched)
     struct mu_sched_action **ordered;
     struct mu_action *actions;
     struct mu_plan_placement *after;
+    struct mu_plan_instance *instances = NULL;
 
     pick(sched, &picked);
     ordered = mu_arena_new(sched->arena, struct mu_sched_action *,
@@ -804,12 +805,13 @@ mu_result_make(struct mu_sched *sched)
         mu_outline_list_changes(sched, actions, plan);
     }
     if (sched->annotator) {
-        sched->annotator->actions(sched, ordered, actions, plan);
+        instances = sched->annotator->instances(sched, plan);
     }
     actions_play(sched, ordered, picked.count);
     plan->nodes_after = nodes_fill(sched, true);
     after = placements_list(sched, &plan->after_count);
     if (sched->annotator) {
+        sched->annotator->actions(sched, ordered, actions, instances, plan);
         sched->annotator->placements(sched, plan, after);
     }
     plan->after = after;

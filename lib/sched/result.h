@@ -12,10 +12,14 @@
 /* Turns the reasons that a run has recorded into text. Implemented by lib/explain, which
  * needs the state of the run. It changes no decision. */
 struct mu_sched_annotator {
-    /* Fills the reasons and instances of 'plan' and the causes of its 'actions', which
-     * correspond to 'ordered'. */
+    /* Fills the reasons and instances of 'plan', while 'sched' has the state before the plan.
+     * Returns the instances. */
+    struct mu_plan_instance *(*instances)(struct mu_sched *sched, struct mu_plan *plan);
+    /* Completes 'instances' and fills the causes of 'actions', which correspond to 'ordered'.
+     * 'sched' has the state after the plan. */
     void (*actions)(struct mu_sched *sched, struct mu_sched_action *const *ordered,
-                    struct mu_action *actions, struct mu_plan *plan);
+                    struct mu_action *actions, struct mu_plan_instance *instances,
+                    struct mu_plan *plan);
     /* Fills in 'after' why an instance will run nowhere. */
     void (*placements)(const struct mu_sched *sched, const struct mu_plan *plan,
                        struct mu_plan_placement *after);
