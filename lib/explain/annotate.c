@@ -207,6 +207,28 @@ end_text(const struct mu_why *why, struct mu_sched *sched,
                : NULL;
 }
 
+/* For a chain that has neither a constraint nor a single root cause. */
+static const char *
+chain_text(const struct mu_why *why, struct mu_sched *sched, const struct mu_sched_action *action)
+{
+    const char *state = action->node == MU_STATE_NONE ? NULL : mu_why_node(why, action->node);
+    const struct mu_sched_action *at = action->blocker;
+
+    if (state) {
+        return mu_why_on_node(why, action->node, state);
+    }
+    for (unsigned i = 0; at && i < CHAIN_LENGTH_MAX; i++, at = at->blocker) {
+        /* The group or clone of the resource itself explains nothing. */
+        if (at->resource && at->resource != action->resource &&
+            (at->resource->kind == MU_RESOURCE_PRIMITIVE || !action->resource ||
+             mu_state_top(at->resource) != mu_state_top(action->resource))) {
+            return mu_text_make(sched->arena, "waiting for %s, which cannot %s", at->resource->id,
+                                cannot_word(at->verb));
+        }
+    }
+    return NULL;
+}
+
 /* An action is blocked by what is inside its own group or clone as well: the
  * reason is the first one that is elsewhere, or that a constraint names. What
  * is at the end of the chain is to blame. */
@@ -228,7 +250,8 @@ tell_block(const struct mu_why *why, struct mu_sched *sched,
         }
         at = at->blocker;
     }
-    return end_text(why, sched, at, subject);
+    root = end_text(why, sched, at, subject);
+    return root ? root : chain_text(why, sched, action);
 }
 
 /* Returns the start or promote that is wanted and cannot run, or null. */

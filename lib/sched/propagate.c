@@ -990,6 +990,7 @@ edge_apply(struct mu_sched *sched, struct mu_edge *edge,
         !mu_action_has(first, MU_FLAG_RUNNABLE) &&
         mu_action_has(then, MU_FLAG_RUNNABLE)) {
         mu_action_clear(then, MU_FLAG_RUNNABLE);
+        mu_explain_record_blocker(sched, then, first, edge->source, false);
         changed |= CHANGED_THEN;
     }
     return changed;
