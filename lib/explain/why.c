@@ -925,8 +925,13 @@ choice_text(const struct mu_why *why, uint32_t instance)
 
     switch (about->choice) {
     case MU_CHOICE_NONE:
-    case MU_CHOICE_NOWHERE:
         break;
+    case MU_CHOICE_NOWHERE: /* Only a guest node is assigned while it is unavailable. */
+        return mu_why_bundle_find_id(why, instance)
+                   ? "it runs only inside its replica"
+                   : "no available node can run it, and this guest node might still start";
+    case MU_CHOICE_STRANDED:
+        return "its node might still run resources, which only this connection can stop";
     case MU_CHOICE_ONLY:
         company = company_text(why, instance);
         return company ? company : "no other node can run it";

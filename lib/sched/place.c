@@ -579,7 +579,7 @@ primitive_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
                              mu_state_current_node(sched, resource), true,
                              stops_if_nowhere);
     } else if (mu_remote_place_force_assign(sched, resource)) {
-        mu_explain_record_node_choice(sched, resource, MU_CHOICE_NONE, MU_STATE_NONE);
+        mu_explain_record_node_choice(sched, resource, MU_CHOICE_STRANDED, MU_STATE_NONE);
     } else if (sched->options->stop_all_resources) {
         mu_explain_record_node_choice(sched, resource, MU_CHOICE_STOP_ALL, MU_STATE_NONE);
         (void)mu_assign_node(sched, resource, MU_STATE_NONE, true,

@@ -247,6 +247,7 @@ enum mu_choice {
     MU_CHOICE_STOP_ALL, /* stop-all-resources. */
     MU_CHOICE_LEFT,     /* Whatever is done for it would be undone: see converge.h. */
     MU_CHOICE_UPDATED,  /* The running cluster update has finished with the node. */
+    MU_CHOICE_STRANDED, /* A connection that no node may run is needed to reach its remote node. */
 };
 
 /* Why a resource is left as it is: see MU_CHOICE_LEFT. */
