@@ -402,6 +402,10 @@ mu_fence_run(struct mu_sched *sched)
         if (may_fence && node->is_unclean &&
             mu_node_state_may_fence(sched, i)) {
             action = fence_get(sched, i);
+            if (node->is_remote && node->is_unseen) {
+                mu_explain_set_cause(sched, action,
+                                     "its state is unknown, and its connection cannot start");
+            }
             mu_action_require(action);
             resources_order(sched, action);
             if (i == sched->coordinator) {

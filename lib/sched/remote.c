@@ -392,8 +392,11 @@ mu_remote_finalize_node_states(struct mu_sched *sched)
             container->must_restart ? container_stop_node(sched, container) : MU_STATE_NONE;
 
         if (host != MU_STATE_NONE) {
+            /* Its own failure becomes the cause later, but only where it is active. */
+            bool has_own_cause = container->is_failed && mu_state_runs_on(container, host);
+
             mu_explain_set_cause(sched, mu_action_of(sched, container, MU_VERB_STOP, host, true),
-                                 container->is_failed ? NULL : "a resource in it has failed");
+                                 has_own_cause ? NULL : "a resource in it has failed");
         }
     }
     for (uint32_t i = 0; i < sched->nodes_count; i++) {

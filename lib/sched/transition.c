@@ -284,6 +284,9 @@ stop_all(struct mu_sched *sched, struct mu_sched_resource *resource,
             if (resource->assigned != node && !sched->nodes[node].is_unclean) {
                 mu_explain_blame_placement(sched, stop);
             }
+            if (resource->role == MU_ROLE_PROMOTED && resource->next_role == MU_ROLE_STARTED) {
+                mu_explain_set_cause(sched, stop, "it is promoted, but is not promotable");
+            }
             restart_follow(sched, resource, stop);
             demotes_follow(sched, resource, stop);
         }
