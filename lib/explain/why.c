@@ -102,10 +102,13 @@ is_wish(const struct mu_why *why, const struct mu_plan_reason *reason,
             reason->kind == MU_REASON_TICKET);
 }
 
+/* An instance can lose its node after the promotion scores were computed, or be a member of a
+ * group that has one. Its scores on the node 'asked' count then. */
 static bool
-heeds_wishes(const struct mu_why *why, uint32_t instance)
+heeds_wishes(const struct mu_why *why, uint32_t instance, uint32_t asked)
 {
-    uint32_t node = why->plan->instances[instance].node;
+    uint32_t placed = why->plan->instances[instance].node;
+    uint32_t node = placed == MU_PLAN_NONE ? asked : placed;
     int32_t sum = 0;
 
     for (uint32_t from = instance; node != MU_PLAN_NONE && from != MU_PLAN_NONE;
@@ -118,8 +121,9 @@ heeds_wishes(const struct mu_why *why, uint32_t instance)
                 is_wish(why, reason, from)) {
                 continue;
             }
-            if (reason->kind == MU_REASON_UNMANAGED) {
-                return false; /* It stays what it is. */
+            if (reason->kind == MU_REASON_UNMANAGED &&
+                reason->score == why->plan->instances[from].promotion) {
+                return false; /* It stays what it is, unless it is a group with mixed roles. */
             }
             sum = mu_score_add(sum, mu_why_score(reason, node));
         }
@@ -139,7 +143,12 @@ is_about(const struct mu_why *why, const struct mu_plan_reason *reason,
     if (reason->kind == MU_REASON_NONE) {
         return false;
     }
-    if (is_wish(why, reason, from) && !heeds_wishes(why, instance)) {
+    if (is_wish(why, reason, from) && !heeds_wishes(why, instance, node)) {
+        return false;
+    }
+    /* No location demotes an unmanaged instance. */
+    if (is_location && reason->is_promotion && !why->plan->instances[instance].is_managed &&
+        why->plan->instances[instance].role_before == MU_ROLE_PROMOTED) {
         return false;
     }
     /* A group in a clone is promoted as a whole. */
@@ -147,9 +156,9 @@ is_about(const struct mu_why *why, const struct mu_plan_reason *reason,
         instance != from) {
         return false;
     }
-    /* The first member of a group gets the wishes, the others follow it. */
+    /* The first member of a group gets the wishes, the others follow it if they are colocated. */
     for (uint32_t i = instance;
-         is_location && !reason->is_promotion && i != from;
+         is_location && !reason->is_promotion && !reason->numbers[1] && i != from;
          i = why->plan->instances[i].parent) {
         uint32_t parent = why->plan->instances[i].parent;
         uint32_t config = why->plan->instances[parent].config;

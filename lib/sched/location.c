@@ -537,8 +537,13 @@ static void
 location_note(struct mu_sched *sched, struct mu_sched_resource *resource,
               const struct mu_location *location)
 {
+    const struct mu_sched_resource *inner =
+        mu_state_is_clone(resource) && resource->children_count > 0 ? resource->children[0]
+                                                                    : resource;
+
     mu_explain_add_reason(sched, resource,
                     &(struct mu_plan_reason){.kind = location->kind,
+                                             .numbers[1] = inner->traits->is_uncolocated,
                                              .is_promotion = location->role == MU_ROLE_PROMOTED,
                                              .scores = location->scores,
                                              .source = location->id,

@@ -166,7 +166,7 @@ struct mu_plan_score {
 /* What counted when an instance was placed. */
 enum mu_reason_kind {
     MU_REASON_NONE,            /* It was tried, and counts no more. */
-    MU_REASON_LOCATION,        /* A location constraint names the node. */
+    MU_REASON_LOCATION,        /* It names the node; 'numbers[1]': for all members of a group. */
     MU_REASON_RULE,            /* Its rule holds there, or not: 'rule'. */
     MU_REASON_HEALTH,          /* Health of the node: 'detail'. */
     MU_REASON_STICKINESS,      /* It runs there. */
