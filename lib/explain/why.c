@@ -131,6 +131,26 @@ heeds_wishes(const struct mu_why *why, uint32_t instance, uint32_t asked)
     return sum >= 0;
 }
 
+/* A score that replaces all earlier ones no longer counts after a ban from all nodes. */
+static bool
+is_overruled(const struct mu_why *why, const struct mu_plan_reason *reason)
+{
+    const int32_t *scores = why->plan->instances[reason->instance].scores;
+
+    if (!scores || scores[reason->node] >= 0) {
+        return false; /* No ban has reached this node. */
+    }
+    for (uint32_t i = reason->next; i != MU_PLAN_NONE; i = why->plan->reasons[i].next) {
+        const struct mu_plan_reason *later = &why->plan->reasons[i];
+
+        if (later->kind != MU_REASON_NONE && later->is_promotion == reason->is_promotion &&
+            later->node == MU_PLAN_NONE && !later->scores && later->score <= -MU_SCORE_INFINITY) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* 'from' is 'instance' or one of those it is part of. */
 static bool
 is_about(const struct mu_why *why, const struct mu_plan_reason *reason,
@@ -173,7 +193,14 @@ is_about(const struct mu_why *why, const struct mu_plan_reason *reason,
         return node != MU_PLAN_NONE && (reason->kind == MU_REASON_RULE ||
                                         mu_why_score(reason, node) != 0);
     }
-    return reason->node == node;
+    if (reason->node != node) {
+        return false;
+    }
+    if (reason->kind == MU_REASON_UNAVAILABLE) {
+        return !mu_why_node(why, node); /* The state of the node is more specific. */
+    }
+    return !reason->is_instead || reason->score < 0 || node == MU_PLAN_NONE ||
+           !is_overruled(why, reason);
 }
 
 /* A failure stands in the history twice, as the newest of its kind and as the
@@ -549,6 +576,9 @@ mu_why_not(const struct mu_why *why, uint32_t instance, uint32_t node)
         for (uint32_t i = 0; i < reasons.count; i++) {
             int32_t score = mu_why_score(reasons.items[i], node);
 
+            if (reasons.items[i]->kind == MU_REASON_UNAVAILABLE && node != about->node) {
+                return mu_why_reason(why, reasons.items[i], node);
+            }
             if (reasons.items[i]->is_promotion ||
                 (score > -MU_SCORE_INFINITY &&
                  (!about->scores || about->scores[node] >= 0 || score >= 0))) {

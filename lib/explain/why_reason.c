@@ -66,6 +66,7 @@ mu_why_kind(enum mu_reason_kind kind)
         [MU_REASON_REPLICA] = "replica",
         [MU_REASON_FAILBACK] = "failback",
         [MU_REASON_LINK] = "link",
+        [MU_REASON_UNAVAILABLE] = "unavailable",
     };
 
     return words[kind];
@@ -544,6 +545,11 @@ clone_text(const struct mu_why *why, const struct mu_plan_reason *reason,
     const struct mu_plan_reason *worst = NULL;
     struct mu_why_reasons reasons;
 
+    if (reason->numbers[0]) {
+        return mu_text_make(why->arena,
+                            "no constraint allows %s on this node (symmetric-cluster is false)",
+                            instance_name(why, reason->other));
+    }
     for (int pass = 0; pass < 2; pass++) {
         mu_why_list(why, reason->other, pass == 0 ? node : MU_PLAN_NONE,
                     &reasons);
@@ -766,6 +772,8 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
         return mu_text_make(arena, "it is already there (stickiness %d)", (int)reason->score);
     case MU_REASON_FAILBACK:
         return "it ran there before the cluster update";
+    case MU_REASON_UNAVAILABLE:
+        return "the node was not yet connected when this resource was placed";
     case MU_REASON_LINK:
         return mu_text_make(arena, "%s%s", reason->detail,
                             reason->score < 0 ? "" : ", but no node with a better link can run it");
@@ -932,6 +940,7 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_LEAVING:
     case MU_REASON_AVOIDED:
     case MU_REASON_PROMOTION:
+    case MU_REASON_UNAVAILABLE:
         break;
     case MU_REASON_UNMANAGED:
         return mu_why_release(why, reason->instance);

@@ -68,19 +68,20 @@ scores_save(struct mu_sched *sched, const struct mu_sched_resource *instance,
 /* What speaks against the whole clone does so against all that is inside,
  * whatever their own scores are. */
 static void
-banned_note(struct mu_sched *sched, const struct mu_sched_resource *clone,
+banned_note(struct mu_sched *sched, const struct mu_sched_resource *instance,
             struct mu_sched_resource *part)
 {
+    const struct mu_sched_resource *clone = instance->parent;
     struct mu_plan_reason banned = {.kind = MU_REASON_CLONE,
                                     .other = clone->index,
                                     .score = -MU_SCORE_INFINITY};
 
     for (uint32_t i = 0; part->children_count == 0 && i < sched->nodes_count;
          i++) {
-        if (clone->scores[i] < 0 && clone->scores[i] != MU_SCORE_ABSENT &&
-            part->scores[i] != MU_SCORE_ABSENT &&
+        if (clone->scores[i] < 0 && instance->scores[i] != MU_SCORE_ABSENT &&
             part->scores[i] > -MU_SCORE_INFINITY) {
             banned.node = i;
+            banned.numbers[0] = clone->scores[i] == MU_SCORE_ABSENT;
             mu_explain_add_reason(sched, part, &banned);
         }
     }
@@ -124,9 +125,10 @@ unavailable_note(struct mu_sched *sched, struct mu_sched_resource *instance,
                             .scores = scores,
                             .numbers = {clone->traits->clone_node_max}});
     }
-    banned_note(sched, clone, instance);
+    mu_explain_record_unconnected_nodes(sched, instance, -MU_SCORE_INFINITY);
+    banned_note(sched, instance, instance);
     for (uint32_t i = 0; i < instance->children_count; i++) {
-        banned_note(sched, clone, instance->children[i]);
+        banned_note(sched, instance, instance->children[i]);
     }
 }
 

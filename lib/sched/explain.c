@@ -5,6 +5,7 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "model/device.h"
+#include "sched/node_state.h"
 
 static bool
 is_explain_enabled(const struct mu_sched *sched)
@@ -145,6 +146,26 @@ mu_explain_record_node_choice(struct mu_sched *sched, struct mu_sched_resource *
         resource->choice = choice;
         resource->choice_next = next;
         resource->choice_scores = resource->scores; /* They stay so now. */
+    }
+}
+
+void
+mu_explain_record_unconnected_nodes(struct mu_sched *sched, struct mu_sched_resource *resource,
+                                    int32_t score)
+{
+    if (!is_explain_enabled(sched) || !sched->has_remote) {
+        return;
+    }
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        const struct mu_sched_node *node = &sched->nodes[i];
+
+        if (resource->scores[i] > -MU_SCORE_INFINITY && i != resource->assigned &&
+            !mu_node_state_is_available(node) && node->connection &&
+            (node->connection->is_unassigned || node->connection->is_assigning)) {
+            mu_explain_add_reason(
+                sched, resource,
+                &(struct mu_plan_reason){.kind = MU_REASON_UNAVAILABLE, .node = i, .score = score});
+        }
     }
 }
 

@@ -40,6 +40,11 @@ void mu_explain_record_score_change(struct mu_sched *sched, struct mu_sched_reso
 void mu_explain_record_node_choice(struct mu_sched *sched, struct mu_sched_resource *resource,
                                    enum mu_choice choice, uint32_t next);
 
+/* Notes the remote nodes that are unavailable to 'resource' because their connections are placed
+ * later. 'score' is what the caller adds on these nodes. */
+void mu_explain_record_unconnected_nodes(struct mu_sched *sched, struct mu_sched_resource *resource,
+                                         int32_t score);
+
 /* Sets the cause of an action unless it has one already. 'text' is kept. */
 void mu_explain_set_cause(struct mu_sched *sched, struct mu_sched_action *action, const char *text);
 

@@ -516,6 +516,9 @@ best_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
         choice_note(sched, resource, best);
     }
     (void)mu_assign_node(sched, resource, best, false, stops_if_nowhere);
+    if (resource->choice != MU_CHOICE_STAYS || resource->assigned == MU_STATE_NONE) {
+        mu_explain_record_unconnected_nodes(sched, resource, 0);
+    }
 }
 
 static enum mu_reason_kind

@@ -190,7 +190,8 @@ enum mu_reason_kind {
                                   are 'numbers[1]' left. */
     MU_REASON_CLONE_MAX,       /* The 'numbers[0]' instances are all placed. */
     MU_REASON_CLONE_NODE_MAX,  /* The node has its 'numbers[0]' instances. */
-    MU_REASON_CLONE,           /* The whole clone 'other' may not run there. */
+    MU_REASON_CLONE,           /* The whole clone 'other' may not run there; with
+                                  'numbers[0]', because nothing allows it. */
     MU_REASON_EXCLUSIVE,       /* resource-discovery=exclusive elsewhere. */
     MU_REASON_SHUTDOWN_LOCK,   /* It waits for 'other_node'. */
     MU_REASON_STOPPED,         /* target-role is Stopped, or 'numbers[0]'. */
@@ -207,6 +208,7 @@ enum mu_reason_kind {
     MU_REASON_REPLICA,         /* A replica of bundle 'other' runs its own instance only. */
     MU_REASON_FAILBACK,        /* A cluster update returns it to this node. */
     MU_REASON_LINK,            /* The link of an address is in state 'numbers[0]': 'detail'. */
+    MU_REASON_UNAVAILABLE,     /* The remote node was unavailable when the instance was placed. */
 };
 
 /* One contribution to the placement of an instance, and of all inside it, or

@@ -60,6 +60,10 @@ mu_score_give(struct mu_sched *sched, struct mu_sched_resource *resource,
 
     reason.node = node;
     reason.score = score;
+    /* A removed node can lack a score, so the bans from all nodes miss it. */
+    reason.is_instead |= node != MU_STATE_NONE && score > 0 && resource->children_count == 0 &&
+                         resource->scores[node] == MU_SCORE_ABSENT &&
+                         sched->options->symmetric_cluster;
     mu_explain_add_reason(sched, resource, &reason);
     score_add(sched, resource, node, score);
 }

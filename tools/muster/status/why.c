@@ -224,7 +224,7 @@ write_node(struct answer *answer, uint32_t instance, uint32_t node,
     const char *state =
         node == MU_PLAN_NONE ? NULL : mu_why_node(&answer->why, node);
     bool is_possible = node != MU_PLAN_NONE && !state && about->scores &&
-                       about->scores[node] >= 0;
+                       about->scores[node] >= 0 && !mu_why_not(&answer->why, instance, node);
     struct mu_why_reasons reasons;
     struct mu_table_row *row;
     json_t *list = json_array();
