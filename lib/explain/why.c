@@ -620,6 +620,14 @@ node_remedy(const struct mu_why *why, uint32_t node)
     return NULL;
 }
 
+/* Tells whether 'reason' has taken the node from an instance without changing a score. */
+static bool
+is_eviction(const struct mu_plan_reason *reason)
+{
+    return reason->kind == MU_REASON_UNPAIRED ||
+           (reason->kind == MU_REASON_COLOCATION && reason->numbers[1]);
+}
+
 /* The first that speaks against all nodes, or null. */
 static const struct mu_plan_reason *
 everywhere_find(const struct mu_why *why, uint32_t instance)
@@ -630,7 +638,7 @@ everywhere_find(const struct mu_why *why, uint32_t instance)
     for (uint32_t i = 0; i < reasons.count; i++) {
         if (!reasons.items[i]->is_promotion &&
             (reasons.items[i]->score <= -MU_SCORE_INFINITY ||
-             reasons.items[i]->kind == MU_REASON_UNPAIRED)) {
+             is_eviction(reasons.items[i]))) {
             return reasons.items[i];
         }
     }
@@ -742,7 +750,8 @@ mu_why_remedy(const struct mu_why *why, uint32_t instance, uint32_t node)
         for (uint32_t i = 0; i < reasons.count; i++) {
             struct mu_why_remedies lift;
 
-            if (mu_why_score(reasons.items[i], node) > -MU_SCORE_INFINITY) {
+            if (mu_why_score(reasons.items[i], node) > -MU_SCORE_INFINITY &&
+                !is_eviction(reasons.items[i])) {
                 continue;
             }
             lift = mu_why_lift(why, reasons.items[i], instance, node);

@@ -456,7 +456,7 @@ colocation_text(const struct mu_why *why, const struct mu_plan_reason *reason,
         return mu_text_make(why->arena, "%s %s keeps it away from %s, %s", of,
                             reason->source, other, where);
     }
-    if (score <= -MU_SCORE_INFINITY || score >= MU_SCORE_INFINITY) {
+    if (mu_state_is_infinite(score) || reason->numbers[1]) {
         return mu_text_make(why->arena, "%s%s %s keeps %s with %s, %s", root, of, reason->source,
                             *root ? instance_name(why, reason->instance) : "it", other, where);
     }
@@ -916,7 +916,7 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
                                reason->detail, (int)reason->numbers[0], where));
     case MU_REASON_COLOCATION:
         return mu_why_single(
-            node == MU_PLAN_NONE && reason->score < 0
+            node == MU_PLAN_NONE && (reason->score < 0 || reason->numbers[1])
                 ? mu_why_root_remedy(why, reason->other)
                 : NULL);
     case MU_REASON_NONE:

@@ -247,6 +247,10 @@ colocations_add(struct mu_sched *sched, struct mu_sched_resource *instance, bool
     struct mu_colocations found = {0};
 
     mu_colocate_this_with(sched, instance, &found);
+    if (found.list.count > 0 && instance->choice_scores) {
+        /* The colocations can change the scores, which have already decided its node. */
+        instance->choice_scores = mu_explain_save_scores(sched, instance->choice_scores);
+    }
     for (size_t i = 0; i < found.list.count; i++) {
         const struct mu_colocation *colocation = found.list.items[i];
         int32_t before = instance->promotion_own;
@@ -273,7 +277,7 @@ colocations_add(struct mu_sched *sched, struct mu_sched_resource *instance, bool
         }
         if (was_placed && mu_instance_node_of(instance) == MU_STATE_NONE) {
             reason.node = MU_STATE_NONE;
-            reason.score = -MU_SCORE_INFINITY;
+            reason.numbers[1] = 1; /* Its scores stay as they are. */
             mu_explain_add_reason(sched, instance, &reason);
         }
     }
