@@ -244,6 +244,12 @@ threshold_text(const struct mu_why *why, const struct mu_plan_reason *reason)
     const char *cause = cause_text(why, reason);
     struct mu_rule_date date;
 
+    if (reason->numbers[0] < reason->numbers[1]) {
+        return mu_text_make(why->arena,
+                            "%s fail count, with those of the resources in it, has reached "
+                            "migration-threshold",
+                            whose);
+    }
     if (reason->until_ms != 0) {
         mu_rule_date_from(reason->until_ms / 1000, &date);
         count = mu_text_make(why->arena, "%s, expires at %02d:%02d:%02dZ", count, date.hour,
