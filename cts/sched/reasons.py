@@ -4,8 +4,9 @@
 
 usage: reasons.py [FIRST-LAST | FILE...], in the build folder
 
-Without arguments: the scenarios, and the seeds 1-100 and, for bundles,
-250001-250030 of generate.py. With --conformance alone: the conformance cases.
+Without arguments: the scenarios, the seeds 1-100 and, for bundles,
+250001-250030 of generate.py, and REGRESSIONS. With --conformance alone: the
+conformance cases.
 
 For every instance and node the reasons add up to the score that decided, and
 those for the promotion to the score for that: nothing is left unexplained.
@@ -36,6 +37,24 @@ NAMED = re.compile(r"\b(location|colocation|order|ticket|group|node|on|with|"
                    r"first|than|from|to)"
                    r" ([A-Za-z_][\w.:-]*)")
 KINDS = {"location", "colocation", "order", "ticket", "group"}
+# Seeds that had a false or evasive explanation, by cause.
+REGRESSIONS = (
+    165814, 167254, 167261, 195913,  # A stop is blocked.
+    140154, 195496, 195935,  # Fencing stops an unmanaged resource.
+    165794, 167267, 167293, 172350,  # A start is blocked without a root cause.
+    195470, 196056,  # A connection is forced onto a node.
+    195891, 196170, 277441,  # A guest node is assigned while it is down.
+    165846, 167270,  # A remote node that was never seen is fenced.
+    171256, 172432, 195882, 196144, 197485,  # A connection is placed later.
+    196200, 199487,  # An opt-in clone has no score on the node.
+    211068, 261114, 277435, 284788,  # A replica's instance is banned.
+    197340, 198222,  # The bans from all nodes miss a removed node.
+    172107, 262159,  # A colocation takes the node after the placement.
+    173109, 402156,  # A stop has no cause of the usual kinds.
+    197291,  # Scores change after the placement.
+    170319, 192898, 197398, 400176,  # Whether preferences for a promotion count.
+    400029, 400200,  # The members of a group are not colocated.
+)
 
 
 def add(left, right):
@@ -197,7 +216,8 @@ def main():
     failed = total = 0
     with tempfile.TemporaryDirectory(prefix="reasons-") as folder, \
             tempfile.TemporaryDirectory(prefix="reasons-") as seeds:
-        words = words or [*scenarios(folder), "1-100", "250001-250030"]
+        words = words or [*scenarios(folder), "1-100", "250001-250030",
+                          *(f"{seed}-{seed}" for seed in REGRESSIONS)]
         for files in properties.batches(words, seeds):
             for path in files:
                 lines = list(Case(path).problems())
