@@ -796,14 +796,12 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_DEPENDENT:
         return dependent_text(why, reason, score);
     case MU_REASON_UNPAIRED:
-        return mu_text_make(arena,
-                            "%sorder %s requires an instance of %s on the same node",
+        return mu_text_make(arena, "%sorder %s requires an instance of %s on the same node",
                             root_text(why, reason->other, false), reason->source,
                             instance_name(why, reason->other));
     case MU_REASON_TICKET:
         return mu_text_make(arena, "ticket %s is %s (constraint %s)", reason->detail,
-                            reason->numbers[0] ? "in standby" : "not granted",
-                            reason->source);
+                            reason->numbers[0] ? "in standby" : "not granted", reason->source);
     case MU_REASON_UTILIZATION:
         return utilization_text(why, reason);
     case MU_REASON_CLONE_MAX:
@@ -906,8 +904,7 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
         return mu_why_single(ticket_lift(why, reason->detail, reason->numbers[0] != 0));
     case MU_REASON_SHUTDOWN_LOCK:
         return mu_why_single(
-            mu_text_make(why->arena, "start node %s",
-                         node_name(why, reason->other_node)));
+            mu_text_make(why->arena, "start node %s", node_name(why, reason->other_node)));
     case MU_REASON_STOPPED:
         return mu_why_single(
             mu_text_make(why->arena, "muster resource start %s",
