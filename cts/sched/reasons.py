@@ -50,7 +50,8 @@ REGRESSIONS = (
     211068, 261114, 277435, 284788,  # A replica's instance is banned.
     197340, 198222,  # The bans from all nodes miss a removed node.
     172107, 262159,  # A colocation takes the node after the placement.
-    173109, 402156,  # A stop has no cause of the usual kinds.
+    173109, 402156, 404175,  # A stop has no cause of the usual kinds.
+    174950,  # An unmanaged member is placed twice.
     197291,  # Scores change after the placement.
     170319, 192898, 197398, 400176,  # Whether preferences for a promotion count.
     400029, 400200,  # The members of a group are not colocated.

@@ -530,6 +530,10 @@ stop_reason(const struct mu_sched *sched, const struct mu_sched_resource *resour
     if (resource->failed_op) {
         return MU_REASON_ON_FAIL_STOP;
     }
+    /* An earlier attempt to place its clone instance has fixed its role. */
+    if (!resource->is_managed && resource->running_on.count == 0 && resource->parent) {
+        return MU_REASON_UNMANAGED;
+    }
     return resource->remote_node != MU_STATE_NONE &&
                    sched->nodes[resource->remote_node].is_shutting_down
                ? MU_REASON_LEAVING

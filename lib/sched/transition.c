@@ -269,6 +269,11 @@ stop_all(struct mu_sched *sched, struct mu_sched_resource *resource,
         struct mu_sched_action *stop;
 
         if (is_expected(resource, node)) {
+            /* A failure there has already required the stop. */
+            stop = mu_action_find(resource, mu_key(MU_VERB_STOP), node);
+            if (stop && resource->is_failed && !mu_action_has(stop, MU_FLAG_OPTIONAL)) {
+                mu_explain_set_cause(sched, stop, stop_cause(sched, resource, node));
+            }
             continue;
         }
         if (resource->migrate_target != MU_STATE_NONE) {
