@@ -52,7 +52,8 @@ REGRESSIONS = (
     172107, 262159,  # A colocation takes the node after the placement.
     173109, 402156, 404175,  # A stop has no cause of the usual kinds.
     174950,  # An unmanaged member is placed twice.
-    197291,  # Scores change after the placement.
+    175974,  # A ticket makes a remote node unclean.
+    197291, 405047,  # Scores change after the placement.
     170319, 192898, 197398, 400176,  # Whether preferences for a promotion count.
     400029, 400200,  # The members of a group are not colocated.
 )

@@ -726,6 +726,10 @@ state_text(const struct mu_why *why, const struct mu_plan_reason *reason)
                    ? "it is blocked"
                    : mu_why_kept(why, reason->instance);
     }
+    if (reason->kind == MU_REASON_UNAVAILABLE) {
+        return reason->numbers[0] ? "the node is unclean and must be fenced"
+                                  : "the node was not yet connected when this resource was placed";
+    }
     if (reason->kind == MU_REASON_SHUTDOWN_LOCK) {
         return mu_text_make(why->arena,
                             "it is locked to %s, which was shut down (shutdown-lock)",
@@ -778,8 +782,6 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
         return mu_text_make(arena, "it is already there (stickiness %d)", (int)reason->score);
     case MU_REASON_FAILBACK:
         return "it ran there before the cluster update";
-    case MU_REASON_UNAVAILABLE:
-        return "the node was not yet connected when this resource was placed";
     case MU_REASON_LINK:
         return mu_text_make(arena, "%s%s", reason->detail,
                             reason->score < 0 ? "" : ", but no node with a better link can run it");
@@ -825,6 +827,7 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_RECONNECT:
     case MU_REASON_LEAVING:
     case MU_REASON_AVOIDED:
+    case MU_REASON_UNAVAILABLE:
         return state_text(why, reason);
     }
     return "";

@@ -159,12 +159,19 @@ mu_explain_record_unconnected_nodes(struct mu_sched *sched, struct mu_sched_reso
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         const struct mu_sched_node *node = &sched->nodes[i];
 
-        if (resource->scores[i] > -MU_SCORE_INFINITY && i != resource->assigned &&
-            !mu_node_state_is_available(node) && node->connection &&
-            (node->connection->is_unassigned || node->connection->is_assigning)) {
-            mu_explain_add_reason(
-                sched, resource,
-                &(struct mu_plan_reason){.kind = MU_REASON_UNAVAILABLE, .node = i, .score = score});
+        if (resource->scores[i] <= -MU_SCORE_INFINITY || i == resource->assigned ||
+            mu_node_state_is_available(node) || !node->connection) {
+            continue;
+        }
+        /* The plan shows such a node as it was before it became unclean. */
+        const bool is_unclean = node->is_unclean && !node->was_unclean && !node->is_live;
+
+        if (is_unclean || node->connection->is_unassigned || node->connection->is_assigning) {
+            mu_explain_add_reason(sched, resource,
+                                  &(struct mu_plan_reason){.kind = MU_REASON_UNAVAILABLE,
+                                                           .node = i,
+                                                           .score = score,
+                                                           .numbers = {is_unclean}});
         }
     }
 }

@@ -41,7 +41,7 @@ void mu_explain_record_node_choice(struct mu_sched *sched, struct mu_sched_resou
                                    enum mu_choice choice, uint32_t next);
 
 /* Notes the remote nodes that are unavailable to 'resource' because their connections are placed
- * later. 'score' is what the caller adds on these nodes. */
+ * later, or because they have just become unclean. 'score' is what the caller adds on them. */
 void mu_explain_record_unconnected_nodes(struct mu_sched *sched, struct mu_sched_resource *resource,
                                          int32_t score);
 

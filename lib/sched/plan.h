@@ -208,7 +208,7 @@ enum mu_reason_kind {
     MU_REASON_REPLICA,         /* A replica of bundle 'other' runs its own instance only. */
     MU_REASON_FAILBACK,        /* A cluster update returns it to this node. */
     MU_REASON_LINK,            /* The link of an address is in state 'numbers[0]': 'detail'. */
-    MU_REASON_UNAVAILABLE,     /* The remote node was unavailable when the instance was placed. */
+    MU_REASON_UNAVAILABLE,     /* A remote node was not connected yet; 'numbers[0]': unclean. */
 };
 
 /* One contribution to the placement of an instance, and of all inside it, or

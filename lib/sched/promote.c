@@ -239,6 +239,18 @@ locations_add(struct mu_sched *sched, struct mu_sched_resource *instance,
     }
 }
 
+/* Colocations can still change the scores that have decided the node. A group is the deepest. */
+static void
+choice_scores_keep(struct mu_sched *sched, struct mu_sched_resource *resource)
+{
+    if (resource->choice_scores) {
+        resource->choice_scores = mu_explain_save_scores(sched, resource->choice_scores);
+    }
+    for (uint32_t i = 0; i < resource->children_count; i++) {
+        choice_scores_keep(sched, resource->children[i]);
+    }
+}
+
 /* With 'is_settled' the instance is promoted whatever they say. A colocation with instances can
  * also take its node from it. */
 static void
@@ -247,9 +259,8 @@ colocations_add(struct mu_sched *sched, struct mu_sched_resource *instance, bool
     struct mu_colocations found = {0};
 
     mu_colocate_this_with(sched, instance, &found);
-    if (found.list.count > 0 && instance->choice_scores) {
-        /* The colocations can change the scores, which have already decided its node. */
-        instance->choice_scores = mu_explain_save_scores(sched, instance->choice_scores);
+    if (found.list.count > 0) {
+        choice_scores_keep(sched, instance);
     }
     for (size_t i = 0; i < found.list.count; i++) {
         const struct mu_colocation *colocation = found.list.items[i];
