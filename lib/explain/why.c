@@ -100,12 +100,15 @@ is_wish(const struct mu_why *why, const struct mu_plan_reason *reason,
             reason->kind == MU_REASON_TICKET);
 }
 
-/* An instance can lose its node after the promotion scores were computed, or be a member of a
- * group that has one. Its scores on the node 'asked' count then. */
+/* A member without a node is promoted with its group. An instance can also lose its node after the
+ * promotion scores were computed; those on the node 'asked' count then. */
 static bool
 heeds_wishes(const struct mu_why *why, uint32_t instance, uint32_t asked)
 {
-    uint32_t placed = why->plan->instances[instance].node;
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+    uint32_t placed = about->node == MU_PLAN_NONE && about->parent != MU_PLAN_NONE
+                          ? why->plan->instances[about->parent].node
+                          : about->node;
     uint32_t node = placed == MU_PLAN_NONE ? asked : placed;
     int32_t sum = 0;
 
