@@ -336,10 +336,13 @@ fi
 %{helpers}/muster-check
 %{helpers}/muster-inventory
 %{helpers}/muster-job
+%{helpers}/muster-rsh
+%{helpers}/muster-task
 %{helpers}/muster-logs-excerpt
 %{helpers}/muster-logs
 %{helpers}/muster-passwd
 %{helpers}/muster-setup
+%{helpers}/muster-map
 %{helpers}/muster-transfer
 %{helpers}/pcmk
 %{_sbindir}/mu_simulate
@@ -379,6 +382,8 @@ fi
 %{helpers}/muster-check
 %{helpers}/muster-inventory
 %{helpers}/muster-job
+%{helpers}/muster-rsh
+%{helpers}/muster-task
 %{helpers}/muster-logs-excerpt
 %{helpers}/muster-logs
 %{helpers}/muster-passwd

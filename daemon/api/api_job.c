@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/random.h>
 
 #include "api/job_request.h"
 #include "api/procedure_request.h"
@@ -13,7 +14,7 @@
 #include "base/field.h"
 #include "base/text.h"
 #include "daemon/api/api_job_find.h"
-#include "job/job.h"
+#include "job/spec.h"
 #include "node/core.h"
 #include "procedure/update_step.h"
 #include "replica/job_context.h"
@@ -185,6 +186,25 @@ remote_scheduled_job_submit(struct mu_api *api, const struct mu_api_call *call)
     }
 }
 
+/* Gives a wide job its secret. That of a map comes from its client, which needs it too. */
+static void
+wide_job_key_add(json_t *job)
+{
+    json_t *environment = json_object_get(job, "environment");
+    uint64_t key[4];
+
+    if (mu_field_number(job, "nodes") <= 0 || getrandom(key, sizeof(key), 0) != sizeof(key)) {
+        return;
+    }
+    if (!environment || json_is_null(environment)) {
+        environment = json_object();
+        mu_field_set(job, "environment", environment);
+    }
+    (void)json_object_set_new(environment, MU_JOB_KEY_VARIABLE,
+                              json_sprintf("%016" PRIx64 "%016" PRIx64 "%016" PRIx64 "%016" PRIx64,
+                                           key[0], key[1], key[2], key[3]));
+}
+
 /* Handles a submission or a control request. */
 void
 mu_api_job_handle_request(struct mu_api *api, const struct mu_api_call *call)
@@ -205,6 +225,7 @@ mu_api_job_handle_request(struct mu_api *api, const struct mu_api_call *call)
         !archived_dependencies_resolve(api, call, "after_any", MU_JOB_AFTER_ANY)) {
         return;
     }
+    wide_job_key_add(json_object_get(call->request, "job"));
     rc = mu_job_request_read(call->request, call->credentials, &api->scratch, &entry, &err);
     if (rc == 0) {
         rc = mu_job_request_admit(mu_api_state(api), call->credentials, &entry, &err);

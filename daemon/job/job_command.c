@@ -29,7 +29,7 @@
 enum {
     NICENESS = 10,
     FILES_TIMEOUT_S = 60, /* For the working directory and the output file. */
-    OWN_VARIABLES_COUNT_MAX = 16,
+    OWN_VARIABLES_COUNT_MAX = 20,
     SCRIPT_FD_MIN = 100,          /* Above the descriptors that scripts redirect. */
     RANGE_CLOSE_ON_EXEC = 1 << 2, /* CLOSE_RANGE_CLOEXEC of Linux 5.11. */
     EXIT_NOT_RUN = 126,
@@ -77,6 +77,25 @@ variable_set(struct environment *environment, const char *format, ...)
 }
 
 static void
+wide_variables_set(struct environment *environment, const struct mu_job_order *order)
+{
+    struct mu_text_buffer names;
+    struct mu_text_buffer addresses;
+
+    mu_text_buffer_init(&names, environment->arena);
+    mu_text_buffer_init(&addresses, environment->arena);
+    mu_text_buffer_add(&names, "%s=", MU_JOB_NODES_VARIABLE);
+    mu_text_buffer_add(&addresses, "%s=", MU_JOB_ADDRESSES_VARIABLE);
+    for (uint32_t i = 0; i < order->hosts_count; i++) {
+        mu_text_buffer_add(&names, i > 0 ? ",%s" : "%s", order->hosts[i].name);
+        mu_text_buffer_add(&addresses, i > 0 ? ",%s" : "%s", order->hosts[i].value);
+    }
+    variable_set(environment, "%s", names.data);
+    variable_set(environment, "%s", addresses.data);
+    variable_set(environment, "%s=%" PRId32, MU_JOB_CPUS_VARIABLE, order->cpu > 0 ? order->cpu : 1);
+}
+
+static void
 job_variables_set(struct environment *environment, const struct mu_job_order *order)
 {
     time_t due = (time_t)(order->due_ms / 1000);
@@ -90,6 +109,11 @@ job_variables_set(struct environment *environment, const struct mu_job_order *or
     variable_set(environment, "MUSTER_JOB_TRY=%" PRIu32, order->tries);
     variable_set(environment, "MUSTER_JOB_NAME=%s", order->name);
     variable_set(environment, "MUSTER_JOB_NODE=%s", order->node);
+    if (order->kind == MU_JOB_KIND_WIDE) {
+        wide_variables_set(environment, order);
+    } else if (order->kind == MU_JOB_KIND_MAP) {
+        variable_set(environment, "%s=%" PRIu64, MU_JOB_RUN_VARIABLE, order->number);
+    }
     if (order->due_ms > 0 && gmtime_r(&due, &date) &&
         strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &date) > 0) {
         variable_set(environment, "MUSTER_JOB_DUE=%s", text);
@@ -176,13 +200,19 @@ interpreter_parse(const char *script, struct mu_arena *arena, char **argv)
 }
 
 static char **
-arguments_make(const struct mu_job_spec *spec, int script_fd, struct mu_arena *arena)
+arguments_make(const struct mu_job_command *command, int script_fd, struct mu_arena *arena)
 {
-    char **argv = mu_arena_new(arena, char *, spec->words_count + 3);
+    const struct mu_job_spec *spec = &command->order->spec;
+    char **argv = mu_arena_new(arena, char *, spec->words_count + 6);
     size_t count = 0;
 
+    if (command->order->kind != MU_JOB_KIND_ARRAY) {
+        argv[count++] = mu_arena_strdup(arena, MU_TASK_PROGRAM);
+        argv[count++] = mu_arena_strdup(arena, mu_job_kind_name(command->order->kind));
+        argv[count++] = mu_text_make(arena, "%d", command->report_fd);
+    }
     if (script_fd >= 0) {
-        count = interpreter_parse(spec->script, arena, argv);
+        count += interpreter_parse(spec->script, arena, argv + count);
         argv[count++] = mu_text_make(arena, "/proc/self/fd/%d", script_fd);
     }
     for (uint32_t i = script_fd >= 0 ? 1 : 0; i < spec->words_count; i++) {
@@ -283,6 +313,9 @@ child_prepare(void *context)
     if (launch->script_fd >= 0) {
         (void)fcntl(launch->script_fd, F_SETFD, 0);
     }
+    if (launch->command->report_fd >= 0) {
+        (void)fcntl(launch->command->report_fd, F_SETFD, 0);
+    }
     launch->step = STEP_EXEC;
     (void)execvpe(launch->argv[0], launch->argv, launch->envp);
     error = errno;
@@ -365,7 +398,7 @@ mu_job_command_start(const struct mu_job_command *command, struct mu_arena *aren
     pid_t pid = launch.script_fd;
 
     if (!spec->script[0] || launch.script_fd >= 0) {
-        launch.argv = arguments_make(spec, launch.script_fd, arena);
+        launch.argv = arguments_make(command, launch.script_fd, arena);
         pid = child_spawn(&launch);
     }
     if (launch.script_fd >= 0) {

@@ -5,7 +5,7 @@
 /* Job command: launches the command or script of a run as the job's user.
  *
  * The command leads a new session, is killed if its supervisor dies, and inherits nothing from
- * the environment of musterd. */
+ * the environment of musterd. That of a wide job or a map is run through muster-task. */
 
 #include <sys/types.h>
 
@@ -21,6 +21,7 @@ struct mu_job_command {
     const struct mu_job_confinement *confinement;
     const char *marker;
     int output_fd; /* Used unless the job names an output file. */
+    int report_fd; /* Unless the job is an array; see struct mu_job_report. */
 };
 
 /* Returns the process ID; or 0, with the result of the run on 'arena'. A command that cannot be

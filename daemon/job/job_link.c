@@ -149,6 +149,8 @@ run_start(struct mu_job_link *link, const struct mu_effect_job *effect, const ch
                order.job);
     }
     order.memory_mib = effect->memory_limit_mib;
+    order.hosts = effect->hosts;
+    order.hosts_count = effect->hosts_count;
     mu_job_run_start(link->runner, &order);
     mu_arena_done(&arena);
 }

@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
@@ -179,8 +180,24 @@ refused_result_make(const char *text)
                                   .text = mu_arena_strdup(&self.run_arena, text)};
 }
 
+/* Applies what muster-task has reported, if anything. */
+static void
+report_read(int fd, struct mu_job_result *result)
+{
+    struct mu_job_report report;
+
+    if (result->how == MU_JOB_EXITED && pread(fd, &report, sizeof(report), 0) == sizeof(report) &&
+        (report.how == MU_JOB_REFUSED || report.how == MU_JOB_STOPPED)) {
+        *result = (struct mu_job_result){
+            .how = (enum mu_job_end_cause)report.how,
+            .text = mu_arena_strndup(&self.run_arena, report.text,
+                                     strnlen(report.text, sizeof(report.text)))};
+    }
+}
+
+/* 'report_fd' is negative for a task of an array. */
 static struct mu_job_result
-command_run(void)
+command_execute(int report_fd)
 {
     char marker[MU_JOB_RUN_MARKER_SIZE];
     struct mu_job_result result = {.text = ""};
@@ -203,7 +220,8 @@ command_run(void)
                                                         .session = &self.session,
                                                         .confinement = &self.confinement,
                                                         .marker = marker,
-                                                        .output_fd = ends[1]},
+                                                        .output_fd = ends[1],
+                                                        .report_fd = report_fd},
                                &self.run_arena, &result);
     /* The write end stays open, which saves the wakeup for the end of the output. */
     mu_job_watch_run(&(struct mu_job_watch){.order = &self.order,
@@ -229,6 +247,26 @@ command_run(void)
             result.rc = SIGKILL;
         }
     }
+    return result;
+}
+
+static struct mu_job_result
+command_run(void)
+{
+    struct mu_job_result result;
+    int fd;
+
+    if (self.order.kind == MU_JOB_KIND_ARRAY) {
+        return command_execute(-1);
+    }
+    fd = memfd_create("muster-job-report", MFD_CLOEXEC);
+    if (fd < 0) {
+        return refused_result_make(
+            mu_text_make(&self.run_arena, "cannot create a file in memory: %s", strerror(errno)));
+    }
+    result = command_execute(fd);
+    report_read(fd, &result);
+    (void)close(fd);
     return result;
 }
 
@@ -336,7 +374,8 @@ orders_serve(void)
         reply.error = order_execute(size);
         /* The agent of a schedule signals the process, and must not hit a later run. */
         reply.is_reusable = reply.error == 0 && self.is_set_up && self.order.parts > 1 &&
-                            !self.order.schedule[0] && self.record.header.how != MU_JOB_REFUSED &&
+                            self.order.kind == MU_JOB_KIND_ARRAY && !self.order.schedule[0] &&
+                            self.record.header.how != MU_JOB_REFUSED &&
                             !self.session.is_supervisor_timed &&
                             mu_job_confine_is_reusable(&self.confinement);
         (void)mu_text_format(reply.scope_error, sizeof(reply.scope_error), "%s",

@@ -5,8 +5,12 @@
 #include <string.h>
 
 #include "api/job_request.h"
+#include "base/array.h"
+#include "base/text.h"
 #include "job/totals.h"
 #include "model/config_bundle.h"
+#include "replica/feature.h"
+#include "replica/job_context.h"
 #include "replica/state.h"
 
 /* Concurrent requests all see the same totals here. Larger arrays than this could use up the
@@ -42,9 +46,57 @@ bundle_target_reject(const struct mu_config *config, const struct mu_job *job,
     return -EINVAL;
 }
 
+/* After a typing error the job would run on the very node that it must avoid. */
+static int
+excluded_nodes_check(const struct mu_state *state, const char *list, struct mu_errbuf *err)
+{
+    for (const char *at = list; *at; at += *at == ',') {
+        const int length = (int)strcspn(at, ",");
+        char name[MU_NAME_SIZE_MAX];
+
+        (void)mu_text_format(name, sizeof(name), "%.*s", length, at);
+        if (!MU_ANY(node, state->nodes, state->nodes_count, !mu_text_casecmp(node->name, name))) {
+            mu_errbuf_set(err, "cannot exclude node \"%s\": node not found; see \"muster status\"",
+                          name);
+            mu_errbuf_set_field(err, "--exclude");
+            return -ENOENT;
+        }
+        at += length;
+    }
+    return 0;
+}
+
+static int
+extensions_check(const struct mu_state *state, const struct mu_job *job, struct mu_errbuf *err)
+{
+    uint32_t hosts = 0;
+
+    if (mu_state_level(state) < MU_FEATURE_JOB_EXTENSIONS) {
+        mu_errbuf_set(err, "a member runs an earlier release, which supports no maps, jobs on "
+                           "several nodes, constraints or exclusions; upgrade all members first");
+        return -EPROTO;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        hosts += mu_job_context_is_job_host(state, state->nodes[i].id);
+    }
+    if (job->kind == MU_JOB_KIND_WIDE && job->parts > hosts) {
+        mu_errbuf_set(err, "the job needs %u nodes, but the cluster has %u; ask for fewer",
+                      job->parts, hosts);
+        mu_errbuf_set_field(err, "--nodes");
+        return -EINVAL;
+    }
+    /* A schedule must outlast the removal of a node that it excludes. */
+    return *job->series ? 0 : excluded_nodes_check(state, job->filter.excluded, err);
+}
+
 static int
 submission_check(const struct mu_state *state, const struct mu_job *job, struct mu_errbuf *err)
 {
+    const int r = mu_job_has_extensions(job) ? extensions_check(state, job, err) : 0;
+
+    if (r < 0) {
+        return r;
+    }
     if (!*job->series && job->begin_by_ms != 0 &&
         job->begin_by_ms < state->wall_ms - CLOCK_SKEW_MS) {
         mu_errbuf_set(err, "the job could never start: its deadline has passed; expected a time "
@@ -87,6 +139,11 @@ mu_job_request_admit(const struct mu_state *state, const struct mu_api_credentia
     const struct mu_job *limited = credentials->uid != 0 ? job_queued_by_entry(state, entry) : NULL;
     int r = is_submission ? submission_check(state, &entry->job, err) : 0;
 
+    if (is_submission && entry->job.kind == MU_JOB_KIND_MAP) {
+        const uint32_t cpus = mu_job_context_count_cpus(state);
+
+        entry->job.parts = cpus > 0 && cpus < entry->job.parts ? cpus : entry->job.parts;
+    }
     if (r == 0 && limited) {
         r = mu_job_totals_check_user_quota(&state->jobs.totals, limited, err);
     }

@@ -10,6 +10,7 @@
 #include "base/field.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "job/dispatch.h"
 #include "job/spec.h"
 #include "job/task_list.h"
 #include "replica/body.h"
@@ -361,7 +362,8 @@ is_known_field(const char *name)
         "begin_by_ms",    "series",     "due_ms",         "left_out",
         "first_index",    "index_step", "after_failure",  "after_any",
         "retry_delay_ms", "script",     "output_pattern", "next_due_ms",
-        "calendar",       "manual",     "directory"};
+        "calendar",       "manual",     "directory",      "nodes",
+        "slots",          "constraint", "exclude"};
 
     return MU_ANY(field, names, MU_COUNT(names), strcmp(*field, name) == 0);
 }
@@ -435,6 +437,26 @@ form_read_array_options(struct form *form, struct mu_job *job)
         job->index_step = step > 0 ? step : 1;
     }
     job->has_options |= job->index_step != 0 || job->retry_delay_ms != 0;
+}
+
+/* "nodes" makes a wide job, and "slots" a map. */
+static void
+form_read_extensions(struct form *form, struct mu_job *job)
+{
+    const uint32_t nodes = (uint32_t)form_read_number(form, "nodes", 1, MU_NODES_COUNT_MAX);
+    const uint32_t slots = (uint32_t)form_read_number(form, "slots", 1, MU_DISPATCH_SLOTS_MAX);
+
+    if ((nodes > 0) + (slots > 0) + form_has_field(form, "parts") > 1) {
+        form_set_error(form, "a job cannot be both an array and a job on several nodes or a map; "
+                             "submit a job for each task");
+    }
+    if (nodes > 0 || slots > 0) {
+        job->kind = nodes > 0 ? MU_JOB_KIND_WIDE : MU_JOB_KIND_MAP;
+        job->parts = nodes > 0 ? nodes : slots;
+    }
+    job->filter.constraint = form_read_text(form, "constraint");
+    job->filter.excluded = form_read_text(form, "exclude");
+    job->has_options |= mu_job_has_extensions(job);
 }
 
 static void
@@ -532,6 +554,7 @@ submission_read(struct form *form, const struct mu_api_credentials *credentials,
     form_read_dependencies(form, "after_failure", MU_JOB_AFTER_FAILURE, job);
     form_read_dependencies(form, "after_any", MU_JOB_AFTER_ANY, job);
     form_read_array_options(form, job);
+    form_read_extensions(form, job);
     form_read_start_options(form, job);
     form_read_schedule(form, credentials, entry);
     job->name = form_read_text(form, "name");

@@ -54,5 +54,10 @@ mu_schedule_request_make(const struct mu_schedule *schedule,
     if (schedule->retry_delay_ms > 0 && schedule->retries > 0) {
         (void)json_object_set_new(job, "retry_delay_ms", json_integer(schedule->retry_delay_ms));
     }
+    /* Only where they are used, because a daemon of release 0.3 refuses these fields. */
+    if (!mu_job_filter_is_empty(&schedule->filter)) {
+        (void)json_object_set_new(job, "constraint", json_pack("s?", schedule->filter.constraint));
+        (void)json_object_set_new(job, "exclude", json_pack("s?", schedule->filter.excluded));
+    }
     return json_pack("{s:s, s:o}", "request", "job-submit", "job", job);
 }

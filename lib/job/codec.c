@@ -56,16 +56,22 @@ visit_submitted_options(struct mu_archive *archive, struct mu_job *job)
     mu_archive_bool(archive, &job->is_priority_granted);
 }
 
-/* The lowest bit is the boolean 'is_once' of release 0.2. */
+/* The lowest bit is the boolean 'is_once' of release 0.2. The extensions follow their bit. */
 static void
 visit_flags(struct mu_archive *archive, struct mu_job *job)
 {
-    enum { ONCE = 1, OPTIONS = 2 };
-    unsigned flags = (job->is_once ? ONCE : 0U) | (job->has_options ? OPTIONS : 0U);
+    enum { ONCE = 1, OPTIONS = 2, EXTENSIONS = 4 };
+    unsigned flags = (job->is_once ? ONCE : 0U) | (job->has_options ? OPTIONS : 0U) |
+                     (archive->writer && mu_job_has_extensions(job) ? EXTENSIONS : 0U);
 
-    flags = mu_archive_enum(archive, flags, (ONCE | OPTIONS) + 1);
+    flags = mu_archive_enum(archive, flags, (ONCE | OPTIONS | EXTENSIONS) + 1);
     job->is_once = (flags & ONCE) != 0;
     job->has_options = (flags & OPTIONS) != 0;
+    if (flags & EXTENSIONS) {
+        job->kind = (enum mu_job_kind)mu_archive_enum(archive, job->kind, MU_JOB_KINDS_COUNT);
+        visit_text(archive, &job->filter.constraint);
+        visit_text(archive, &job->filter.excluded);
+    }
 }
 
 /* Visits the fields of a submission. */
@@ -136,6 +142,36 @@ visit_row_options(struct mu_archive *archive, struct mu_job *job)
 }
 
 static void
+visit_finished_run(struct mu_archive *archive, struct mu_job_end *end)
+{
+    mu_archive_u64(archive, &end->number);
+    mu_archive_u64(archive, &end->job);
+    mu_archive_u32(archive, &end->part);
+    mu_archive_u32(archive, &end->node_id);
+    mu_archive_u32(archive, &end->tries);
+    end->how = (enum mu_job_end_cause)mu_archive_enum(archive, end->how, MU_JOB_LOST + 1);
+    mu_archive_i32(archive, &end->rc);
+    mu_archive_bool(archive, &end->is_final);
+    mu_archive_i64(archive, &end->granted_ms);
+    mu_archive_i64(archive, &end->ended_ms);
+    visit_text(archive, &end->text);
+}
+
+static void
+visit_decisive_end(struct mu_archive *archive, struct mu_job *job)
+{
+    bool is_present = job->decisive_end != NULL;
+
+    mu_archive_bool(archive, &is_present);
+    if (is_present && !job->decisive_end) {
+        job->decisive_end = mu_arena_new(archive->arena, struct mu_job_end, 1);
+    }
+    if (is_present) {
+        visit_finished_run(archive, job->decisive_end);
+    }
+}
+
+static void
 visit_job(struct mu_archive *archive, struct mu_job *job)
 {
     mu_archive_u64(archive, &job->id);
@@ -155,6 +191,9 @@ visit_job(struct mu_archive *archive, struct mu_job *job)
     if (job->has_options) {
         visit_row_options(archive, job);
     }
+    if (job->kind != MU_JOB_KIND_ARRAY) {
+        visit_decisive_end(archive, job);
+    }
 }
 
 static void
@@ -169,22 +208,6 @@ visit_run(struct mu_archive *archive, struct mu_job_run *run)
     mu_archive_u64(archive, &run->life);
     mu_archive_i64(archive, &run->granted_ms);
     run->stop = (enum mu_job_stop)mu_archive_enum(archive, run->stop, MU_JOB_STOP_ROOM + 1);
-}
-
-static void
-visit_finished_run(struct mu_archive *archive, struct mu_job_end *end)
-{
-    mu_archive_u64(archive, &end->number);
-    mu_archive_u64(archive, &end->job);
-    mu_archive_u32(archive, &end->part);
-    mu_archive_u32(archive, &end->node_id);
-    mu_archive_u32(archive, &end->tries);
-    end->how = (enum mu_job_end_cause)mu_archive_enum(archive, end->how, MU_JOB_LOST + 1);
-    mu_archive_i32(archive, &end->rc);
-    mu_archive_bool(archive, &end->is_final);
-    mu_archive_i64(archive, &end->granted_ms);
-    mu_archive_i64(archive, &end->ended_ms);
-    visit_text(archive, &end->text);
 }
 
 /* A series with options has an empty name in front of its own. Release 0.2 cannot read a
@@ -245,6 +268,14 @@ outcomes_are_valid(const struct mu_job *job)
            sums[MU_JOB_OUTCOME_CANCELLED] <= job->counts.cancelled;
 }
 
+/* All tasks start together, and succeed together. */
+static bool
+wide_job_is_valid(const struct mu_job *job)
+{
+    return job->parts <= MU_NODES_COUNT_MAX && (job->next == 1 || job->next == job->parts + 1) &&
+           (job->counts.ok == 0 || job->counts.ok == job->parts);
+}
+
 /* Checks, by the counts, that each task is in exactly one state. */
 static bool
 job_is_valid(const struct mu_job *job)
@@ -259,7 +290,7 @@ job_is_valid(const struct mu_job *job)
            (uint64_t)job->next - 1 ==
                ended + counts->ok + job->running + mu_job_ranges_count_tasks(&job->again) &&
            job->needs_count <= MU_JOB_NEEDS_MAX && job->retry_delay_ms >= 0 &&
-           outcomes_are_valid(job) &&
+           outcomes_are_valid(job) && (job->kind != MU_JOB_KIND_WIDE || wide_job_is_valid(job)) &&
            (job->ended_ms == 0 || (job->running == 0 && mu_job_count_waiting_tasks(job) == 0));
 }
 
@@ -448,6 +479,13 @@ visit_procedure_entry(struct mu_archive *archive, struct mu_job_entry *entry)
     mu_archive_span(archive, &entry->update);
 }
 
+static void
+visit_host(struct mu_archive *archive, struct mu_job_host *host)
+{
+    mu_archive_u32(archive, &host->node_id);
+    mu_archive_u64(archive, &host->life);
+}
+
 void
 mu_job_entry_visit(struct mu_archive *archive, struct mu_job_entry *entry)
 {
@@ -465,6 +503,13 @@ mu_job_entry_visit(struct mu_archive *archive, struct mu_job_entry *entry)
         return;
     }
     mu_archive_u64(archive, &entry->id);
+    if (entry->type == MU_JOB_ENTRY_GRANT_WIDE) {
+        uint32_t ignored;
+
+        MU_ARCHIVE_ROWS(archive, entry->hosts, entry->hosts_count, ignored, visit_host);
+        (void)ignored; /* They never change. */
+        return;
+    }
     mu_archive_u32(archive, &entry->part);
     visit_control(archive, entry);
     visit_text(archive, &entry->user);

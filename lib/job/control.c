@@ -210,6 +210,18 @@ mu_job_control_apply(const struct mu_job_work *work)
     if (job->ended_ms != 0 && entry->word != MU_JOB_RETRY) {
         return mu_job_refuse(work, -EALREADY, "job %" PRIu64 " has already finished", job->id);
     }
+    if (job->kind == MU_JOB_KIND_MAP && entry->word == MU_JOB_RETRY) {
+        return mu_job_refuse(work, -EPROTO,
+                             "cannot retry job %" PRIu64 ": the cluster does not keep the input of "
+                             "a map; run \"muster job map\" again",
+                             job->id);
+    }
+    if (job->kind != MU_JOB_KIND_ARRAY && entry->spans_count > 0) {
+        return mu_job_refuse(work, -EPROTO,
+                             "cannot select tasks of job %" PRIu64 ": they belong together; "
+                             "specify the whole job",
+                             job->id);
+    }
     if (entry->spans_count > 0) {
         struct mu_job_answer answer;
 

@@ -144,3 +144,68 @@ mu_job_downgrade_entry(struct mu_job_entry *entry)
     entry->calendar = NULL;
     entry->spans_count = 0;
 }
+
+/* Without its extensions, the job would run on the wrong nodes, or once on each. */
+static void
+extensions_clear(struct mu_job *job)
+{
+    job->kind = MU_JOB_KIND_ARRAY;
+    job->filter = (struct mu_job_filter){0};
+    job->decisive_end = NULL;
+    job->node = NO_NODE;
+    job->is_once = true;
+    job->retries = 0;
+    job->retry_delay_ms = 0;
+    job->digest = (struct mu_digest){0};
+}
+
+uint32_t
+mu_job_downgrade_extensions(struct mu_jobs *jobs, struct mu_arena *arena, struct mu_arena *scratch,
+                            int64_t wall_ms, struct mu_job_downgraded **ret_jobs)
+{
+    const struct mu_job_entry entry = {.wall_ms = wall_ms};
+    struct mu_job_finishes finishes = {0};
+    const struct mu_job_work work = {jobs, arena, scratch, scratch, &entry, &finishes};
+    MU_VEC(struct mu_job_downgraded) stopped = {0};
+    bool is_changed = false;
+
+    for (uint32_t i = 0; i < jobs->runs_count; i++) {
+        if (mu_job_table_find(jobs, jobs->runs[i].job)->kind != MU_JOB_KIND_ARRAY) {
+            jobs->runs[i].stop = MU_JOB_STOP_CANCEL;
+        }
+    }
+    for (uint32_t i = 0; i < jobs->jobs_count; i++) {
+        if (mu_job_has_extensions(&jobs->jobs[i])) {
+            is_changed = true;
+            extensions_clear(&jobs->jobs[i]);
+            if (jobs->jobs[i].ended_ms == 0) {
+                mu_vec_add(scratch, &stopped)->id = jobs->jobs[i].id;
+            }
+        }
+    }
+    if (is_changed) {
+        mu_job_table_recompute_totals(jobs, arena);
+    }
+    for (size_t i = 0; i < stopped.count; i++) {
+        struct mu_job *job = mu_job_find_for_update(jobs, stopped.items[i].id);
+
+        if (job && job->ended_ms == 0) {
+            mu_job_finish_waiting_tasks(&work, job, NULL, MU_JOB_OUTCOME_CANCELLED);
+            mu_job_finish_if_done(&work, job);
+        }
+    }
+    *ret_jobs = stopped.items;
+    return (uint32_t)stopped.count;
+}
+
+void
+mu_job_downgrade_entry_extensions(struct mu_job_entry *entry)
+{
+    if (entry->type == MU_JOB_ENTRY_GRANT_WIDE) {
+        entry->type = MU_JOB_ENTRY_GRANT; /* Of task 0, so it has no effect. */
+    } else {
+        extensions_clear(&entry->job);
+        entry->job.series = "";
+        entry->job.begin_by_ms = 1;
+    }
+}

@@ -7,7 +7,9 @@
  *
  * No task is then started differently than it was submitted: a job that depends on an
  * option is held or cancelled. Running tasks continue. Scripts and output patterns need
- * nothing, because a node of release 0.2 refuses their runs and another node is tried. */
+ * nothing, because a node of release 0.2 refuses their runs and another node is tried.
+ *
+ * Likewise it removes the extensions when a node of release 0.3 joins. */
 
 #include "job/job.h"
 
@@ -30,5 +32,14 @@ bool mu_job_downgrade_has_lost_indexes(const struct mu_job *job);
 /* Removes the options from an entry that is not applied yet. A submission that needs them
  * still takes its job ID, but is cancelled; a request for single tasks finds no job. */
 void mu_job_downgrade_entry(struct mu_job_entry *entry);
+
+/* Removes all extensions from the table. The jobs that have any are cancelled, and cannot be
+ * retried; running tasks of an array continue. Returns the unfinished ones, as above. */
+uint32_t mu_job_downgrade_extensions(struct mu_jobs *jobs, struct mu_arena *arena,
+                                     struct mu_arena *scratch, int64_t wall_ms,
+                                     struct mu_job_downgraded **ret_jobs);
+
+/* The same for an entry that is not applied yet. */
+void mu_job_downgrade_entry_extensions(struct mu_job_entry *entry);
 
 #endif /* MU_JOB_DOWNGRADE_H */

@@ -174,8 +174,8 @@ mu_job_outcome_counter(struct mu_job_counts *counts, enum mu_job_outcome outcome
 
 /* Records the outcome of 'parts', which have been taken from where they were. */
 static void
-tasks_fail(const struct mu_job_work *work, struct mu_job *job, struct mu_job_ranges parts,
-           enum mu_job_outcome outcome)
+tasks_finish(const struct mu_job_work *work, struct mu_job *job, struct mu_job_ranges parts,
+             enum mu_job_outcome outcome)
 {
     for (uint32_t i = 0; i < parts.count; i++) {
         *mu_job_outcome_counter(&job->counts, outcome) += parts.items[i].count;
@@ -183,7 +183,9 @@ tasks_fail(const struct mu_job_work *work, struct mu_job *job, struct mu_job_ran
         parts.items[i].is_fresh = false;
         parts.items[i].outcome = job->has_options ? outcome : MU_JOB_OUTCOME_NONE;
     }
-    mu_job_ranges_merge(&job->failed, work->arena, &parts);
+    if (outcome != MU_JOB_OUTCOME_OK) {
+        mu_job_ranges_merge(&job->failed, work->arena, &parts);
+    }
 }
 
 /* Moves the parts up to 'last' that were never started to those that wait again. */
@@ -216,7 +218,7 @@ mu_job_finish_waiting_tasks(const struct mu_job_work *work, struct mu_job *job,
         ending = mu_job_ranges_select(&job->again, work->temporary, is_selected, true);
         staying = mu_job_ranges_select(&job->again, work->temporary, is_selected, false);
     }
-    tasks_fail(work, job, ending, outcome);
+    tasks_finish(work, job, ending, outcome);
     job->again.count = 0;
     mu_job_ranges_merge(&job->again, work->arena, &staying);
 }
@@ -238,7 +240,7 @@ unstarted_tasks_cancel(const struct mu_job_work *work, struct mu_job *job)
     }
     job->again.count = kept;
     job->has_expired |= job->has_options && fresh.count > 0;
-    tasks_fail(work, job, fresh, MU_JOB_OUTCOME_CANCELLED);
+    tasks_finish(work, job, fresh, MU_JOB_OUTCOME_CANCELLED);
 }
 
 /* Takes a part out of where it waits; a count of 0: it does not. */
@@ -252,23 +254,12 @@ waiting_task_dequeue(const struct mu_job_work *work, struct mu_job *job, uint32_
     return mu_job_ranges_remove_task(&job->again, work->arena, part);
 }
 
-static struct mu_job_answer
-task_grant_apply(const struct mu_job_work *work, uint64_t epoch)
+uint64_t
+mu_job_run_add(const struct mu_job_work *work, struct mu_job *job, const struct mu_job_range *task,
+               struct mu_job_host host, uint64_t epoch)
 {
     struct mu_jobs *jobs = work->jobs;
-    const struct mu_job_entry *entry = work->entry;
-    struct mu_job *job = mu_job_find_for_update(jobs, entry->id);
-    struct mu_job_range part;
 
-    if (!job || job->is_held || job->after_count > 0 || jobs->runs_count >= MU_JOB_RUNS_MAX ||
-        (job->at_once > 0 && job->running >= job->at_once)) {
-        return mu_job_answer_ok(); /* The table has changed meanwhile; the coordinator reschedules.
-                                    */
-    }
-    part = waiting_task_dequeue(work, job, entry->part);
-    if (part.count == 0) {
-        return mu_job_answer_ok();
-    }
     /* A new epoch skips the numbers that a lost history might have used. */
     if (jobs->next_run < epoch << 24) {
         jobs->next_run = epoch << 24;
@@ -276,18 +267,38 @@ task_grant_apply(const struct mu_job_work *work, uint64_t epoch)
     MU_ROWS_ROOM(work->arena, jobs->runs, jobs->runs_count, jobs->runs_capacity);
     jobs->runs[jobs->runs_count++] = (struct mu_job_run){.number = jobs->next_run,
                                                          .job = job->id,
-                                                         .part = part.first,
-                                                         .tries = part.tries + 1,
-                                                         .losses = part.losses,
-                                                         .node_id = entry->node_id,
-                                                         .life = entry->life,
-                                                         .granted_ms = entry->wall_ms};
+                                                         .part = task->first,
+                                                         .tries = task->tries + 1,
+                                                         .losses = task->losses,
+                                                         .node_id = host.node_id,
+                                                         .life = host.life,
+                                                         .granted_ms = work->entry->wall_ms};
     job->running++;
-    return (struct mu_job_answer){.id = jobs->next_run++, .text = ""};
+    return jobs->next_run++;
 }
 
-static void
-finished_run_append(const struct mu_job_work *work, const struct mu_job_end *end)
+static struct mu_job_answer
+task_grant_apply(const struct mu_job_work *work, uint64_t epoch)
+{
+    const struct mu_job_entry *entry = work->entry;
+    const struct mu_job_host host = {entry->node_id, entry->life};
+    struct mu_job *job = mu_job_find_for_update(work->jobs, entry->id);
+    struct mu_job_range part;
+
+    if (!job || job->kind == MU_JOB_KIND_WIDE || job->is_held || job->after_count > 0 ||
+        work->jobs->runs_count >= MU_JOB_RUNS_MAX ||
+        (job->at_once > 0 && job->running >= job->at_once)) {
+        return mu_job_answer_ok(); /* The table has changed; the coordinator picks again. */
+    }
+    part = waiting_task_dequeue(work, job, entry->part);
+    if (part.count == 0) {
+        return mu_job_answer_ok();
+    }
+    return (struct mu_job_answer){.id = mu_job_run_add(work, job, &part, host, epoch), .text = ""};
+}
+
+void
+mu_job_end_append(const struct mu_job_work *work, const struct mu_job_end *end)
 {
     struct mu_jobs *jobs = work->jobs;
 
@@ -302,13 +313,14 @@ finished_run_append(const struct mu_job_work *work, const struct mu_job_end *end
     mu_job_finishes_add(work->finishes, work->scratch, mu_job_table_find(jobs, end->job), end);
 }
 
-/* Returns the outcome of a task whose run ended as 'how'. Failures, node losses and preemptions are
- * counted separately. Without an outcome the task is requeued. */
-static enum mu_job_outcome
-task_outcome(const struct mu_job *job, struct mu_job_run *run, enum mu_job_end_cause how,
-             int32_t rc)
+/* Failures, node losses and preemptions are counted separately. */
+enum mu_job_outcome
+mu_job_run_decide_outcome(const struct mu_job *job, struct mu_job_run *run,
+                          const struct mu_job_end *end)
 {
-    if (how == MU_JOB_EXITED && rc == 0) {
+    const enum mu_job_end_cause how = end->how;
+
+    if (how == MU_JOB_EXITED && end->rc == 0) {
         return MU_JOB_OUTCOME_OK;
     }
     if (run->stop == MU_JOB_STOP_CANCEL) {
@@ -344,8 +356,8 @@ refusing_node_record(const struct mu_job_work *work, struct mu_job *job, uint32_
 }
 
 /* Only a failure of the task itself is followed by the pause. */
-static int64_t
-retry_time_ms(const struct mu_job *job, const struct mu_job_end *end)
+int64_t
+mu_job_retry_time_ms(const struct mu_job *job, const struct mu_job_end *end)
 {
     bool is_failure =
         end->how == MU_JOB_EXITED || end->how == MU_JOB_SIGNALLED || end->how == MU_JOB_LATE;
@@ -357,6 +369,44 @@ retry_time_ms(const struct mu_job *job, const struct mu_job_end *end)
         return INT64_MAX;
     }
     return end->ended_ms + CLOCK_LAG_MS + job->retry_delay_ms;
+}
+
+/* Once the client of a map has finished, all slots have the outcome that it has told the first. */
+static enum mu_job_outcome
+slot_decide_outcome(const struct mu_job_work *work, struct mu_job *job, struct mu_job_run *run,
+                    const struct mu_job_end *end)
+{
+    enum mu_job_outcome outcome;
+
+    if (!job->decisive_end && end->how == MU_JOB_EXITED) {
+        job->decisive_end = mu_arena_copy(work->arena, end, sizeof(*end));
+    }
+    outcome = mu_job_run_decide_outcome(job, run, job->decisive_end ? job->decisive_end : end);
+    if (job->decisive_end && outcome != MU_JOB_OUTCOME_NONE) {
+        mu_job_finish_waiting_tasks(work, job, NULL, outcome);
+    }
+    job->decisive_end = job->running > 0 ? job->decisive_end : NULL;
+    return outcome;
+}
+
+static void
+task_run_finish(const struct mu_job_work *work, struct mu_job *job, struct mu_job_run run,
+                struct mu_job_end *end)
+{
+    const enum mu_job_outcome outcome = job->kind == MU_JOB_KIND_MAP
+                                            ? slot_decide_outcome(work, job, &run, end)
+                                            : mu_job_run_decide_outcome(job, &run, end);
+    struct mu_job_range part = {
+        .first = run.part, .count = 1, .tries = run.tries, .losses = run.losses};
+
+    if (outcome == MU_JOB_OUTCOME_NONE) {
+        part.ready_ms = mu_job_retry_time_ms(job, end);
+        mu_job_ranges_add_tasks(&job->again, work->arena, part);
+    } else {
+        tasks_finish(work, job, (struct mu_job_ranges){.items = &part, .count = 1}, outcome);
+    }
+    end->is_final = outcome != MU_JOB_OUTCOME_NONE;
+    mu_job_end_append(work, end);
 }
 
 static void
@@ -377,9 +427,6 @@ run_finish(const struct mu_job_work *work, uint32_t at, enum mu_job_end_cause ho
         .granted_ms = run.granted_ms,
         .ended_ms = entry->wall_ms,
         .text = mu_arena_strdup(work->arena, how == MU_JOB_LOST ? "" : entry->text)};
-    enum mu_job_outcome fate = task_outcome(job, &run, how, end.rc);
-    struct mu_job_range part = {
-        .first = run.part, .count = 1, .tries = run.tries, .losses = run.losses};
 
     jobs->runs_count--;
     memmove(&jobs->runs[at], &jobs->runs[at + 1], (jobs->runs_count - at) * sizeof(*jobs->runs));
@@ -388,16 +435,11 @@ run_finish(const struct mu_job_work *work, uint32_t at, enum mu_job_end_cause ho
     if (how == MU_JOB_REFUSED) {
         refusing_node_record(work, job, run.node_id);
     }
-    if (fate == MU_JOB_OUTCOME_NONE) {
-        part.ready_ms = retry_time_ms(job, &end);
-        mu_job_ranges_add_tasks(&job->again, work->arena, part);
-    } else if (fate == MU_JOB_OUTCOME_OK) {
-        job->counts.ok++;
+    if (job->kind == MU_JOB_KIND_WIDE) {
+        mu_job_wide_run_finish(work, job, run, &end);
     } else {
-        tasks_fail(work, job, (struct mu_job_ranges){.items = &part, .count = 1}, fate);
+        task_run_finish(work, job, run, &end);
     }
-    end.is_final = fate != MU_JOB_OUTCOME_NONE;
-    finished_run_append(work, &end);
     mu_job_finish_if_done(work, job);
 }
 
@@ -472,7 +514,7 @@ unrunnable_job_fail(const struct mu_job_work *work)
         end.is_final = true;
         end.ended_ms = work->entry->wall_ms;
         end.digest = (struct mu_digest){0};
-        finished_run_append(work, &end);
+        mu_job_end_append(work, &end);
     }
     mu_job_finish_waiting_tasks(work, job, NULL, MU_JOB_OUTCOME_FAILED);
     mu_job_finish_if_done(work, job);
@@ -489,6 +531,8 @@ entry_apply(const struct mu_job_work *work, uint64_t epoch)
         return mu_job_control_apply(work);
     case MU_JOB_ENTRY_GRANT:
         return task_grant_apply(work, epoch);
+    case MU_JOB_ENTRY_GRANT_WIDE:
+        return mu_job_wide_grant_apply(work, epoch);
     case MU_JOB_ENTRY_STOP:
         return stop_apply(work);
     case MU_JOB_ENTRY_END:

@@ -14,7 +14,8 @@
  * 'again', in a run, in 'failed', or counted as ok. The number of a run is never used twice.
  *
  * Members marked "option" are zero or empty unless 'has_options' is set, and whatever lacks that
- * flag is encoded as release 0.2 stored it. */
+ * flag is encoded as release 0.2 stored it. Release 0.3 cannot decode those marked "extension",
+ * which are encoded only where they are used. */
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -24,6 +25,7 @@
 #include "base/digest.h"
 #include "base/errbuf.h"
 #include "base/span.h"
+#include "job/filter.h"
 #include "job/procedure.h"
 #include "job/update.h"
 #include "wire/archive.h"
@@ -104,6 +106,18 @@ enum {
     MU_JOB_STATUS_SIGNAL = 128,     /* Plus the number of the signal. */
 };
 
+/* How the tasks of a job relate to each other. */
+enum mu_job_kind {
+    MU_JOB_KIND_ARRAY, /* They are independent. */
+    /* They start together, each on its own node, and have one outcome. The first runs the command,
+     * and the others run what it launches. An attempt starts only when the last has ended. */
+    MU_JOB_KIND_WIDE,
+    /* They are slots that get their work from a client; see dispatch.h. A slot exits only when
+     * the client has finished, so its exit also ends the slots that wait. */
+    MU_JOB_KIND_MAP,
+    MU_JOB_KINDS_COUNT,
+};
+
 struct mu_job {
     uint64_t id;               /* Counts up from 1. */
     const char *name;          /* Texts are never null. */
@@ -145,6 +159,12 @@ struct mu_job {
     bool has_expired;         /* Option. 'begin_by_ms' has cancelled tasks. */
     uint64_t unmet;           /* Option. It was cancelled because this job had the other
                                  outcome; 0: it was not. */
+
+    enum mu_job_kind kind;       /* Extension. */
+    struct mu_job_filter filter; /* Extension. */
+    /* Extension. While other runs are still active, the end that decides the outcome of a wide
+     * job's attempt or of a map; otherwise null. */
+    struct mu_job_end *decisive_end;
 
     uint32_t next;               /* The first part that was never started. */
     struct mu_job_ranges again;  /* Started before, and waiting again. */
@@ -293,7 +313,13 @@ enum mu_job_entry_type {
                             newest due time was 'due_ms'. */
     MU_JOB_ENTRY_UPDATE,        /* Option. 'action' on the cluster update. */
     MU_JOB_ENTRY_PROCEDURE,     /* 'update' is an encoded struct mu_procedure_request. */
+    MU_JOB_ENTRY_GRANT_WIDE,    /* Extension. The coordinator: the wide job 'id' runs on 'hosts'. */
     MU_JOB_ENTRY_TYPES_COUNT,
+};
+
+struct mu_job_host {
+    uint32_t node_id;
+    uint64_t life;
 };
 
 /* The tasks with the indexes 'first', 'first' + 'step', ... up to 'last'. */
@@ -329,6 +355,8 @@ struct mu_job_entry {
     const char *calendar;      /* Option. SUBMIT: for the series; may be null. */
     struct mu_job_span *spans; /* Option. WORD: cancel or retry only these tasks. */
     uint32_t spans_count;
+    struct mu_job_host *hosts; /* One for each task. */
+    uint32_t hosts_count;
     enum mu_update_action action;
     struct mu_span update; /* START and STEP: the encoded struct mu_update that is to follow. */
 };
@@ -379,6 +407,12 @@ uint32_t mu_job_task_number_from_index(const struct mu_job *job, uint64_t index)
 
 /* The amount of 'name' that the user asked for; 0: none, or only the implied cpu=1. */
 int32_t mu_job_declared_need(const struct mu_job *job, const char *name);
+
+bool mu_job_has_extensions(const struct mu_job *job);
+bool mu_job_entry_has_extensions(const struct mu_job_entry *entry);
+
+/* "array", "wide" or "map". */
+const char *mu_job_kind_name(enum mu_job_kind kind);
 
 enum mu_job_outcome mu_job_outcome(const struct mu_job *job);
 

@@ -40,6 +40,25 @@ void mu_job_finish_waiting_tasks(const struct mu_job_work *work, struct mu_job *
 /* Finishes 'job' if nothing of it waits or runs any more. Rows can move afterwards. */
 void mu_job_finish_if_done(const struct mu_job_work *work, struct mu_job *job);
 
+/* Adds a run of the first task of 'task', which no longer waits. Returns its number. */
+uint64_t mu_job_run_add(const struct mu_job_work *work, struct mu_job *job,
+                        const struct mu_job_range *task, struct mu_job_host host, uint64_t epoch);
+
+/* Returns the outcome of the task of 'run' after 'end', and counts that end in 'run'. Without an
+ * outcome the task is requeued. */
+enum mu_job_outcome mu_job_run_decide_outcome(const struct mu_job *job, struct mu_job_run *run,
+                                              const struct mu_job_end *end);
+
+/* Returns when a task may start again after 'end'; 0: at once. */
+int64_t mu_job_retry_time_ms(const struct mu_job *job, const struct mu_job_end *end);
+
+void mu_job_end_append(const struct mu_job_work *work, const struct mu_job_end *end);
+
+/* Apply MU_JOB_ENTRY_GRANT_WIDE, and the end of a run that has left the table (wide.c). */
+struct mu_job_answer mu_job_wide_grant_apply(const struct mu_job_work *work, uint64_t epoch);
+void mu_job_wide_run_finish(const struct mu_job_work *work, struct mu_job *job,
+                            struct mu_job_run run, const struct mu_job_end *end);
+
 /* Apply MU_JOB_ENTRY_SUBMIT (submit.c) and MU_JOB_ENTRY_CONTROL (control.c). */
 struct mu_job_answer mu_job_submit_apply(const struct mu_job_work *work);
 struct mu_job_answer mu_job_control_apply(const struct mu_job_work *work);

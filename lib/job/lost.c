@@ -57,6 +57,11 @@ job_describe(const struct mu_job *job, struct mu_text_buffer *text)
     string_field_append(text, "queue", job->queue);
     string_field_append(text, "node", job->node);
     string_field_append(text, "resource", job->resource);
+    if (mu_job_has_extensions(job)) {
+        string_field_append(text, "kind", mu_job_kind_name(job->kind));
+        string_field_append(text, "constraint", job->filter.constraint);
+        string_field_append(text, "excluded nodes", job->filter.excluded);
+    }
     number_field_append(text, "priority", job->priority);
     number_field_append(text, "parallel tasks", job->at_once);
     number_field_append(text, "retries", job->retries);

@@ -38,9 +38,9 @@ is_no_harder_to_place(const struct mu_pick_turn *a, const struct mu_pick_turn *b
     const struct mu_job *one = a->job;
     const struct mu_job *other = b->job;
 
-    if (one->needs_count != other->needs_count || one->refused_count > 0 || !a->flow->user ||
-        !b->flow->user || (b->is_short && !a->is_short) || (b->is_aged && !a->is_aged) ||
-        (b->is_frequent && !a->is_frequent)) {
+    if (one->needs_count != other->needs_count || one->refused_count > 0 || a->suspects ||
+        !a->flow->user || !b->flow->user || (b->is_short && !a->is_short) ||
+        (b->is_aged && !a->is_aged) || (b->is_frequent && !a->is_frequent)) {
         return false;
     }
     for (uint32_t i = 0; i < one->needs_count; i++) {
@@ -50,7 +50,9 @@ is_no_harder_to_place(const struct mu_pick_turn *a, const struct mu_pick_turn *b
         }
     }
     return strcmp(one->queue, other->queue) == 0 && strcmp(one->node, other->node) == 0 &&
-           strcmp(one->resource, other->resource) == 0;
+           strcmp(one->resource, other->resource) == 0 &&
+           mu_job_filter_is_equal(&one->filter, &other->filter) &&
+           (mu_pick_may_use_members(one) || !mu_pick_may_use_members(other));
 }
 
 /* Jobs with equal or larger needs share the reservation, so ten thousand cost little. */
@@ -89,16 +91,12 @@ limits_check(const struct mu_pick *pick, const struct mu_pick_user *user)
     return tasks + pick->runs_count >= MU_JOB_RUNS_MAX ? MU_PICK_RUNS_LIMIT : MU_PICK_OPEN;
 }
 
-static void
-task_grant(struct mu_pick *pick, struct mu_pick_turn *turn, struct mu_pick_host *host)
+void
+mu_pick_count_grant(struct mu_pick *pick, struct mu_pick_turn *turn, struct mu_pick_host *host)
 {
-    struct mu_job_entry *entry = mu_pick_add_entry(pick, MU_JOB_ENTRY_GRANT);
     struct mu_pick_user *user = turn->flow->user;
 
-    entry->id = turn->job->id;
-    entry->part = mu_job_nth_ready_task(turn->job, pick->context->wall_ms, turn->granted++);
-    entry->node_id = host->node->id;
-    entry->life = host->node->life;
+    turn->granted++;
     mu_pick_allocate_capacity(pick, host, turn->job);
     turn->since_ms = pick->context->wall_ms;
     turn->is_aged = false;
@@ -107,6 +105,18 @@ task_grant(struct mu_pick *pick, struct mu_pick_turn *turn, struct mu_pick_host 
         user->tasks++;
         user->weight += mu_pick_task_cpu_count(turn->job);
     }
+}
+
+static void
+task_grant(struct mu_pick *pick, struct mu_pick_turn *turn, struct mu_pick_host *host)
+{
+    struct mu_job_entry *entry = mu_pick_add_entry(pick, MU_JOB_ENTRY_GRANT);
+
+    entry->id = turn->job->id;
+    entry->part = mu_job_nth_ready_task(turn->job, pick->context->wall_ms, turn->granted);
+    entry->node_id = host->node->id;
+    entry->life = host->node->life;
+    mu_pick_count_grant(pick, turn, host);
 }
 
 static void
@@ -132,13 +142,22 @@ task_try_grant(struct mu_pick *pick, struct mu_pick_turn *turn)
 
     turn->rank = ++pick->verdicts_count;
     turn->verdict = limits_check(pick, turn->flow->user);
+    if (turn->verdict == MU_PICK_OPEN && turn->job->kind == MU_JOB_KIND_WIDE) {
+        mu_pick_place_wide_job(pick, turn);
+        return;
+    }
     if (turn->verdict == MU_PICK_OPEN && is_known_not_to_fit(pick, turn)) {
         turn->verdict = MU_PICK_NO_NODE;
     }
     if (turn->verdict != MU_PICK_OPEN) {
         return;
     }
-    host = mu_pick_choose_host(pick, turn);
+    mu_pick_avoid_failing_hosts(pick, turn);
+    do {
+        turn->verdict = MU_PICK_OPEN;
+        turn->host = NULL;
+        host = mu_pick_choose_host(pick, turn);
+    } while (!host && mu_pick_relax_avoidance(pick, turn));
     if (host) {
         task_grant(pick, turn, host);
     } else {
@@ -216,6 +235,9 @@ mu_pick_run_scheduling_pass(const struct mu_job_context *context, struct mu_aren
     mu_pick_hosts_make(pick);
     mu_pick_evict_tasks(pick);
     mu_pick_queue_waiting_jobs(pick);
+    if (pick->turns_count > 0) {
+        pick->failures = mu_job_failures_read(context->jobs, context->wall_ms, arena);
+    }
     while (schedules < pick->flows.count && !pick->flows.items[schedules]->user) {
         schedules++;
     }

@@ -7,13 +7,15 @@
  * Jobs take turns in this order: those of schedules; those that have waited for 'aging_ms';
  * then by priority, by the share that their user already has, and by age. A task goes to the
  * suitable node that offers it the most CPU time. If a job does not fit anywhere, what it needs
- * is reserved on one node that could hold it, so that later jobs cannot pass it for ever.
+ * is reserved on one node that could hold it, or on as many as a wide job spans, so that later
+ * jobs cannot pass it for ever.
  *
  * Invariants: nothing is kept between two picks, and only the scene is read, so a reason
  * describes what the coordinator does. If tasks finish, every job that could fit on a node
  * starts in the end. */
 
 #include "job/job.h"
+#include "job/queue.h"
 #include "load/load.h"
 
 /* A capacity of a node. */
@@ -37,13 +39,9 @@ struct mu_job_node {
     const struct mu_load *load;   /* Null: unknown. */
     const char *const *resources; /* IDs of those that are active there, if a job needs them. */
     uint32_t resources_count;
-};
-
-/* A queue is a name with limits on the number of running tasks; 0: no limit. */
-struct mu_job_queue {
-    const char *name;
-    uint32_t at_once;
-    uint32_t per_node;
+    const struct mu_pair *attributes; /* Only if a job or a queue has a constraint. */
+    uint32_t attributes_count;
+    bool is_reserved_member; /* A member, while job-use-members is false. */
 };
 
 /* Lets the calls of mu_job_explain_wait() for one scene share one trial pick. */

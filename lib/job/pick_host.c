@@ -111,12 +111,29 @@ mu_pick_queue_has_capacity(const struct mu_pick *pick, const struct mu_pick_host
            (limits->per_node == 0 || host->queue_tasks[queue] < limits->per_node);
 }
 
-static bool
-is_job_allowed_on_node(const struct mu_job_node *node, const struct mu_job *job)
+bool
+mu_pick_may_use_members(const struct mu_job *job)
 {
+    return (*job->node || *job->resource) && (*job->series || strcmp(job->user, "root") == 0);
+}
+
+static bool
+is_selected(const struct mu_job_node *node, const struct mu_job_filter *filter)
+{
+    return mu_job_filter_is_empty(filter) ||
+           mu_job_filter_matches(filter, node->name, node->attributes, node->attributes_count);
+}
+
+static bool
+is_job_allowed_on_node(const struct mu_job_context *context, const struct mu_job_node *node,
+                       const struct mu_job *job)
+{
+    const uint32_t queue = mu_pick_find_job_queue(context, job);
     bool has_resource = !*job->resource;
 
-    if (*job->node && strcmp(job->node, node->name) != 0) {
+    if ((*job->node && strcmp(job->node, node->name) != 0) || !is_selected(node, &job->filter) ||
+        (queue < context->queues_count && !is_selected(node, &context->queues[queue].filter)) ||
+        (node->is_reserved_member && !mu_pick_may_use_members(job))) {
         return false;
     }
     for (uint32_t i = 0; i < job->refused_count; i++) {
@@ -135,7 +152,8 @@ bool
 mu_pick_is_allowed_on_host(const struct mu_pick_host *host, const struct mu_job *job)
 {
     if (host->permit->job != job) {
-        *host->permit = (struct mu_pick_permit){job, is_job_allowed_on_node(host->node, job)};
+        *host->permit =
+            (struct mu_pick_permit){job, is_job_allowed_on_node(host->context, host->node, job)};
     }
     return host->permit->is_allowed;
 }
@@ -285,6 +303,7 @@ spare_cpu_estimate(struct mu_pick_host *host)
 static void
 host_init(struct mu_pick *pick, struct mu_pick_host *host, const struct mu_job_node *node)
 {
+    host->context = pick->context;
     host->node = node;
     host->permit = mu_arena_new(pick->arena, struct mu_pick_permit, 1);
     host->pools = mu_arena_new(pick->arena, struct mu_pick_pool, node->rooms_count + 1);

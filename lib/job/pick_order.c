@@ -171,13 +171,15 @@ flow_find(struct reading *reading, const struct mu_job *job)
     return reading->last_flow;
 }
 
-/* Whether nodes have refused the job, and no other can ever take it. */
+/* Whether nodes have refused the job, and too few others can ever take it. */
 static bool
 is_unschedulable(const struct mu_pick *pick, const struct mu_job *job)
 {
+    uint32_t missing = job->kind == MU_JOB_KIND_WIDE ? job->parts : 1;
+
     for (uint32_t i = 0; job->refused_count > 0 && i < pick->context->nodes_count; i++) {
         if (mu_pick_is_allowed_on_host(&pick->hosts[i], job) &&
-            mu_pick_may_fit(&pick->hosts[i], job)) {
+            mu_pick_may_fit(&pick->hosts[i], job) && --missing == 0) {
             return false;
         }
     }
@@ -214,7 +216,8 @@ startable_tasks_count(struct mu_pick *pick, const struct mu_job *job)
         return 0;
     }
     if (job->is_held || job->after_count > 0 || job->not_before_ms > context->wall_ms ||
-        context->obstacle || (job->at_once > 0 && job->running >= job->at_once)) {
+        context->obstacle || (job->at_once > 0 && job->running >= job->at_once) ||
+        (job->kind == MU_JOB_KIND_WIDE && job->running > 0)) {
         return 0;
     }
     ready = mu_job_ready_tasks_count(job, context->wall_ms);
@@ -245,8 +248,8 @@ ready_job_enqueue(struct mu_pick *pick, struct mu_pick_flow *flow, const struct 
         .ready = ready,
         .is_aged = user && context->aging_ms > 0 && user->running_since_ms < ready_ms &&
                    context->wall_ms - maximum(ready_ms, user->last_end_ms) >= context->aging_ms,
-        .is_short =
-            user && activity->short_ends * SHORT_SHARE > activity->ends && !activity->has_long_run,
+        .is_short = user && job->kind == MU_JOB_KIND_ARRAY &&
+                    activity->short_ends * SHORT_SHARE > activity->ends && !activity->has_long_run,
         .is_frequent = activity->recent_ends * SHORT_SHARE >= ENDS_READ};
     *(flow->tail ? &flow->tail->next : &flow->head) = turn;
     flow->tail = turn;

@@ -221,7 +221,8 @@ mu_pick_choose_host(const struct mu_pick *pick, struct mu_pick_turn *turn)
         enum fit fit;
 
         if (host->node->obstacle || !mu_pick_is_allowed_on_host(host, turn->job) ||
-            !mu_pick_queue_has_capacity(pick, host, queue)) {
+            !mu_pick_queue_has_capacity(pick, host, queue) ||
+            mu_pick_is_host_avoided(pick, host, turn)) {
             continue;
         }
         fit = fit_check(pick, host, turn, &offer.share);
@@ -308,6 +309,21 @@ reservation_cost(const struct mu_pick *pick, const struct mu_pick_host *host,
     return !is_first ? -1 : is_stuck ? INT64_MAX / 2 + cost : cost;
 }
 
+/* The slowest node sets the pace of all, so a saturated one comes last. */
+int64_t
+mu_pick_rate_wide_host(const struct mu_pick *pick, const struct mu_pick_host *host,
+                       const struct mu_pick_turn *turn, bool *ret_is_free)
+{
+    int64_t share;
+
+    *ret_is_free = fit_check(pick, host, turn, &share) == FIT_FREE;
+    if (!*ret_is_free) {
+        return reservation_cost(pick, host, turn);
+    }
+    return (host->is_saturated ? 2 * SHARE_ALL : SHARE_ALL) -
+           (share < SHARE_ALL ? share : SHARE_ALL);
+}
+
 struct mu_pick_host *
 mu_pick_reserve_capacity(struct mu_pick *pick, const struct mu_pick_turn *turn)
 {
@@ -319,7 +335,8 @@ mu_pick_reserve_capacity(struct mu_pick *pick, const struct mu_pick_turn *turn)
         struct mu_pick_host *host = &pick->hosts[i];
 
         if (mu_pick_is_host_suitable(host, turn->job) &&
-            mu_pick_queue_has_capacity(pick, host, queue)) {
+            mu_pick_queue_has_capacity(pick, host, queue) &&
+            !mu_pick_is_host_avoided(pick, host, turn)) {
             int64_t cost = reservation_cost(pick, host, turn);
 
             if (cost >= 0 && cost < best_cost) {

@@ -6,6 +6,7 @@
 
 #include "base/vec.h"
 #include "job/pick.h"
+#include "job/suspect.h"
 
 enum {
     /* A job of a schedule waits this long for a CPU; then it shares one with other tasks. */
@@ -44,6 +45,7 @@ struct mu_pick_permit {
 
 /* The account of one node. */
 struct mu_pick_host {
+    const struct mu_job_context *context;
     const struct mu_job_node *node;
     struct mu_pick_permit *permit;
     struct mu_pick_pool *pools;        /* Parallel to the node's rooms. */
@@ -102,6 +104,8 @@ struct mu_pick_turn {
     uint32_t granted;
     uint32_t rank; /* Counts the verdicts other than MU_PICK_OPEN. */
     enum mu_pick_verdict verdict;
+    const struct mu_job_group *suspects; /* Its next task avoids their nodes; or null. */
+    uint32_t failed_node_id;             /* And this node, where it has failed; or 0. */
     bool is_aged;
     bool is_short;    /* Its recent tasks took little more time than a handover. */
     bool is_frequent; /* A fair share of the tasks that have just finished were its own. */
@@ -124,6 +128,8 @@ struct mu_pick {
     int64_t cpu_total;                            /* Usable, on the nodes that take tasks. */
     MU_VEC(const struct mu_pick_turn *) refusals; /* Turns whose like need not be tried. */
     uint32_t verdicts_count;
+    struct mu_job_failures failures;
+    void *wide_scratch; /* Reused by each wide job; null at first. */
 };
 
 /* pick.c */
@@ -133,6 +139,9 @@ struct mu_pick *mu_pick_run_scheduling_pass(const struct mu_job_context *context
                                             struct mu_arena *arena, uint32_t max);
 /* Adds an entry; returns null if the pick is full. */
 struct mu_job_entry *mu_pick_add_entry(struct mu_pick *pick, enum mu_job_entry_type type);
+/* Books one task of 'turn' that an entry grants to 'host'. */
+void mu_pick_count_grant(struct mu_pick *pick, struct mu_pick_turn *turn,
+                         struct mu_pick_host *host);
 
 /* pick_order.c: which jobs take part, and in which order. */
 
@@ -160,7 +169,9 @@ void mu_pick_add_reservation(struct mu_pick *pick, struct mu_pick_host *host,
 uint32_t mu_pick_find_job_queue(const struct mu_job_context *context, const struct mu_job *job);
 bool mu_pick_queue_has_capacity(const struct mu_pick *pick, const struct mu_pick_host *host,
                                 uint32_t queue);
-/* Whether the options of the job allow the node, and the node has not refused the job. */
+/* Whether job-use-members does not apply, because root has chosen the job's node. */
+bool mu_pick_may_use_members(const struct mu_job *job);
+/* Whether the job, its queue and the cluster allow the node, and it has not refused the job. */
 bool mu_pick_is_allowed_on_host(const struct mu_pick_host *host, const struct mu_job *job);
 /* Whether the node's capacities are large enough, or might be: some are not always known. */
 bool mu_pick_may_fit(const struct mu_pick_host *host, const struct mu_job *job);
@@ -180,6 +191,26 @@ struct mu_pick_host *mu_pick_choose_host(const struct mu_pick *pick, struct mu_p
 /* Reserves capacity for one task. Returns the node, or null if that would not help. */
 struct mu_pick_host *mu_pick_reserve_capacity(struct mu_pick *pick,
                                               const struct mu_pick_turn *turn);
+/* Rates a suitable node for a wide job, the lower the better: for a start if '*ret_is_free', or
+ * else for a reservation. Negative if that would not help. */
+int64_t mu_pick_rate_wide_host(const struct mu_pick *pick, const struct mu_pick_host *host,
+                               const struct mu_pick_turn *turn, bool *ret_is_free);
+
+/* pick_wide.c */
+
+/* Grants all tasks of the job, or ends its turn with a verdict. */
+void mu_pick_place_wide_job(struct mu_pick *pick, struct mu_pick_turn *turn);
+uint32_t mu_pick_count_suitable_hosts(const struct mu_pick *pick, const struct mu_job *job);
+
+/* pick_avoid.c */
+
+/* Sets the nodes that the next task of 'turn' avoids. */
+void mu_pick_avoid_failing_hosts(const struct mu_pick *pick, struct mu_pick_turn *turn);
+bool mu_pick_is_host_avoided(const struct mu_pick *pick, const struct mu_pick_host *host,
+                             const struct mu_pick_turn *turn);
+/* For a task that has found no node. Returns whether it now avoids fewer nodes, so that another
+ * search might succeed. Afterwards it avoids nodes only if that is why it waits. */
+bool mu_pick_relax_avoidance(const struct mu_pick *pick, struct mu_pick_turn *turn);
 
 /* pick_evict.c */
 

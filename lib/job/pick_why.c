@@ -69,6 +69,9 @@ blocked_job_explain(const struct mu_job_context *context, const struct mu_job *j
     if (context->obstacle) {
         return context->obstacle;
     }
+    if (job->kind == MU_JOB_KIND_WIDE && job->running > 0) {
+        return "waiting until its processes have ended on all nodes, or those are fenced";
+    }
     if (job->at_once > 0 && job->running >= job->at_once) {
         return mu_text_make(arena, "limit of %" PRIu32 " concurrent tasks reached", job->running);
     }
@@ -85,6 +88,40 @@ is_host_eligible(const struct mu_pick_host *host, const struct mu_job *job)
     return !host->node->obstacle && mu_pick_is_allowed_on_host(host, job);
 }
 
+/* Why no node is selected, if the job's own node or resource is not the cause; or null. */
+static const char *
+no_selected_node_explain(const struct question *question)
+{
+    const struct mu_job_context *context = question->pick->context;
+    const struct mu_job *job = question->job;
+    const uint32_t queue = mu_pick_find_job_queue(context, job);
+    const bool has_queue_filter =
+        queue < context->queues_count && !mu_job_filter_is_empty(&context->queues[queue].filter);
+    struct mu_job unfiltered = *job;
+
+    unfiltered.filter = (struct mu_job_filter){0};
+    unfiltered.queue = "";
+    for (uint32_t i = 0; i < context->nodes_count; i++) {
+        struct mu_pick_permit permit = {0};
+        const struct mu_pick_host host = {
+            .context = context, .node = &context->nodes[i], .permit = &permit};
+
+        if (mu_pick_is_allowed_on_host(&host, &unfiltered)) {
+            return mu_text_make(question->arena,
+                                "no eligible node matches the constraint and exclusions of the "
+                                "job%s; see \"muster job show %" PRIu64 "\"%s",
+                                has_queue_filter ? " and its queue" : "", job->id,
+                                has_queue_filter ? " and \"muster job queues\"" : "");
+        }
+    }
+    if (!mu_pick_may_use_members(job) &&
+        MU_ANY(node, context->nodes, context->nodes_count,
+               node->is_reserved_member && (!*job->node || mu_text_equal(job->node, node->name)))) {
+        return "job-use-members is false, and no remote node is eligible";
+    }
+    return NULL;
+}
+
 /* Why no node takes the job, whatever it needs; null if one does. */
 static const char *
 no_eligible_node_explain(const struct question *question)
@@ -92,6 +129,7 @@ no_eligible_node_explain(const struct question *question)
     const struct mu_job_context *context = question->pick->context;
     const struct mu_job *job = question->job;
     const struct mu_job_node *shut = NULL;
+    const char *unselected;
 
     for (uint32_t i = 0; i < context->nodes_count; i++) {
         if (is_host_eligible(&question->pick->hosts[i], job)) {
@@ -108,6 +146,10 @@ no_eligible_node_explain(const struct question *question)
     }
     if (job->refused_count > 0) {
         return "no node can run the job as submitted";
+    }
+    unselected = no_selected_node_explain(question);
+    if (unselected) {
+        return unselected;
     }
     if (*job->resource) {
         return mu_text_make(question->arena, "%s is not active%s%s", job->resource,
@@ -317,6 +359,35 @@ busy_nodes_explain(const struct question *question)
 }
 
 static const char *
+wide_job_explain(const struct question *question)
+{
+    const struct mu_job_context *context = question->pick->context;
+    const struct mu_job *job = question->job;
+    const uint32_t suitable = mu_pick_count_suitable_hosts(question->pick, job);
+    const uint32_t queue = mu_pick_find_job_queue(context, job);
+    const uint32_t at_once = queue < context->queues_count ? context->queues[queue].at_once : 0;
+
+    if (suitable < job->parts) {
+        return mu_text_make(question->arena,
+                            "needs %" PRIu32 " nodes, but only %" PRIu32
+                            " are online, selected and large enough",
+                            job->parts, suitable);
+    }
+    if ((at_once > 0 && at_once < job->parts) ||
+        (context->user_limit > 0 && context->user_limit < job->parts)) {
+        return mu_text_make(question->arena,
+                            "each of its %" PRIu32 " nodes counts as a task, which exceeds %s; "
+                            "raise that limit, or cancel the job",
+                            job->parts,
+                            at_once > 0 && at_once < job->parts ? "the limit of its queue"
+                                                                : "job-user-limit");
+    }
+    return mu_text_make(question->arena, "waiting for capacity on %" PRIu32 " nodes%s%s",
+                        job->parts, queue < context->queues_count ? " and in its queue" : "",
+                        question->turn->host ? "; it is being reserved" : "");
+}
+
+static const char *
 verdict_explain(const struct question *question)
 {
     const struct mu_pick_turn *turn = question->turn;
@@ -342,7 +413,11 @@ verdict_explain(const struct question *question)
     case MU_PICK_NO_NODE:
         break;
     }
-    return busy_nodes_explain(question);
+    if (question->job->kind == MU_JOB_KIND_WIDE) {
+        return wide_job_explain(question);
+    }
+    return turn->suspects ? "waiting for another node than those on which its tasks have failed"
+                          : busy_nodes_explain(question);
 }
 
 static const struct mu_pick_turn *

@@ -30,6 +30,8 @@ enum parameter {
     SHELL,
     PRIORITY,
     NEEDS,
+    CONSTRAINT,
+    EXCLUDE,
     PARAMETERS_COUNT,
 };
 
@@ -75,6 +77,12 @@ const struct mu_schedule_parameter mu_schedule_parameters[PARAMETERS_COUNT + 1] 
                   .description = "Priority of the jobs; a higher one starts first"},
     [NEEDS] = {.name = "needs", .type = "string",
                .description = "Capacity to reserve for a run, such as: cpu=2 memory=4G"},
+    [CONSTRAINT] = {.name = "constraint", .type = "string",
+                    .description = "With where=best, the attributes that a node must have, such "
+                                   "as: gpu,site=north"},
+    [EXCLUDE] = {.name = "exclude", .type = "string",
+                 .description = "With where=best, nodes that must not run the command, separated "
+                                "by commas"},
 };
 /* clang-format on */
 
@@ -262,6 +270,11 @@ value_read(const struct value *value, enum parameter parameter, struct mu_schedu
         return number_read(value, -MU_JOB_PRIORITY_MAX, MU_JOB_PRIORITY_MAX, &schedule->priority);
     case NEEDS:
         return needs_read(value, schedule);
+    case CONSTRAINT:
+    case EXCLUDE:
+        *(parameter == EXCLUDE ? &schedule->filter.excluded : &schedule->filter.constraint) =
+            value->text;
+        return mu_job_filter_validate(&schedule->filter, value->reader->err) < 0 ? -EBADMSG : 0;
     case PARAMETERS_COUNT:
         break;
     }
@@ -351,6 +364,12 @@ mu_schedule_read(const struct mu_schedule_reader *reader, const struct mu_pair *
     }
     if (rc == 0 && ret_schedule->timezone[0]) {
         rc = calendar_parameter_read(reader, ret_schedule); /* Again, now that its zone is known. */
+    }
+    if (rc == 0 && !ret_schedule->is_anywhere && !mu_job_filter_is_empty(&ret_schedule->filter)) {
+        mu_errbuf_set(reader->err, "constraint and exclude need where=best; with where=here, place "
+                                   "the schedule with a location constraint");
+        mu_errbuf_set_field(reader->err, "where");
+        return -EBADMSG;
     }
     return rc < 0 ? rc : command_size_check(reader, ret_schedule);
 }

@@ -27,6 +27,7 @@ struct mu_schedule {
     struct mu_job_need needs[MU_JOB_NEEDS_MAX];
     uint32_t needs_count;
     int32_t memory_mib; /* The memory need, if it has a unit. */
+    struct mu_job_filter filter;
     int64_t priority;
     int64_t limit_ms;
     int64_t retries;

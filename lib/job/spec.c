@@ -70,6 +70,10 @@ mu_job_order_visit(struct mu_archive *archive, struct mu_job_order *order)
     mu_archive_u32(archive, &order->index);
     mu_archive_i32(archive, &order->cpu);
     mu_archive_i32(archive, &order->memory_mib);
+    if (mu_archive_more(archive, order->kind != MU_JOB_KIND_ARRAY)) {
+        order->kind = (enum mu_job_kind)mu_archive_enum(archive, order->kind, MU_JOB_KINDS_COUNT);
+        mu_archive_pairs(archive, &order->hosts, &order->hosts_count);
+    }
 }
 
 static bool
@@ -163,6 +167,7 @@ mu_job_order_make(const struct mu_job *job, const struct mu_job_run *run, const 
                                        .parts = job->parts,
                                        .index = mu_job_task_index(job, run->part),
                                        .cpu = mu_job_declared_need(job, "cpu"),
+                                       .kind = job->kind,
                                        .tries = run->tries,
                                        .due_ms = job->due_ms,
                                        .limit_ms = job->limit_ms,

@@ -17,6 +17,15 @@
 #include "job/job.h"
 #include "wire/archive.h"
 
+/* The variable with the secret by which the processes of a wide job or a map recognize each other:
+ * 64 hexadecimal digits. */
+#define MU_JOB_KEY_VARIABLE "MUSTER_JOB_KEY"
+/* The supervisor sets these for muster-task. Lists are separated by commas. */
+#define MU_JOB_RUN_VARIABLE "MUSTER_JOB_RUN"
+#define MU_JOB_CPUS_VARIABLE "MUSTER_JOB_CPUS"
+#define MU_JOB_NODES_VARIABLE "MUSTER_JOB_NODES"
+#define MU_JOB_ADDRESSES_VARIABLE "MUSTER_JOB_ADDRESSES"
+
 /* The command and its environment. */
 struct mu_job_spec {
     uint32_t uid;       /* The uid of the user where it was submitted. */
@@ -50,6 +59,11 @@ struct mu_job_order {
     uint32_t index;     /* Of the task, as the user counts. */
     int32_t cpu;        /* Processors that the user declared; 0: none. */
     int32_t memory_mib; /* The memory limit; 0: none. mu_job_order_make() sets none. */
+    enum mu_job_kind kind;
+    /* Of a wide job: the name and address of each node whose run is active, in the order of the
+     * tasks. mu_job_order_make() sets none. */
+    struct mu_pair *hosts;
+    uint32_t hosts_count;
 };
 
 /* How a run ended. */
@@ -57,6 +71,13 @@ struct mu_job_result {
     enum mu_job_end_cause how;
     int32_t rc;
     const char *text; /* A message, or empty. */
+};
+
+/* What muster-task writes to the descriptor that its supervisor has passed, if its exit status is
+ * not the result of the run. */
+struct mu_job_report {
+    int32_t how; /* MU_JOB_REFUSED or MU_JOB_STOPPED. */
+    char text[252];
 };
 
 /* Visit a record; see archive.h. */

@@ -35,6 +35,34 @@ overlong_option_find(const struct mu_job *job)
 }
 
 static int
+extensions_check(const struct mu_job *job, struct mu_errbuf *err)
+{
+    const bool is_wide = job->kind == MU_JOB_KIND_WIDE;
+
+    if (is_wide && job->parts > MU_NODES_COUNT_MAX) {
+        mu_errbuf_set(err, "a job can span at most %d nodes", MU_NODES_COUNT_MAX);
+        return -E2BIG;
+    }
+    if (is_wide && job->parts > 1 && *job->node) {
+        mu_errbuf_set(err, "a job on several nodes cannot run only on one; select its nodes with "
+                           "--constraint or --exclude");
+        return -EINVAL;
+    }
+    if (job->kind != MU_JOB_KIND_ARRAY &&
+        (job->at_once > 0 || job->index_step != 0 || *job->series)) {
+        mu_errbuf_set(err, "a %s job cannot be an array, or belong to a schedule",
+                      mu_job_kind_name(job->kind));
+        return -EINVAL;
+    }
+    if (job->kind == MU_JOB_KIND_MAP && (job->retries > 0 || job->is_once || job->limit_ms > 0)) {
+        mu_errbuf_set(err, "the retries and the time limit of a map are up to its client; use "
+                           "\"muster job map\"");
+        return -EINVAL;
+    }
+    return mu_job_filter_validate(&job->filter, err);
+}
+
+static int
 options_check(const struct mu_job *job, struct mu_errbuf *err)
 {
     uint64_t steps = job->parts > 0 ? job->parts - 1 : 0;
@@ -50,7 +78,7 @@ options_check(const struct mu_job *job, struct mu_errbuf *err)
         mu_errbuf_set_field(err, "--retries");
         return -EINVAL;
     }
-    return 0;
+    return extensions_check(job, err);
 }
 
 int
@@ -189,6 +217,15 @@ job_copy_into_table(const struct mu_job_work *work, struct mu_job *job)
     job->node = mu_arena_strdup(arena, job->node);
     job->resource = mu_arena_strdup(arena, job->resource);
     job->series = mu_arena_strdup(arena, job->series);
+    if (mu_job_has_extensions(job)) {
+        const struct mu_job_filter filter = job->filter;
+
+        job->filter.constraint = mu_arena_strdup(arena, filter.constraint ? filter.constraint : "");
+        job->filter.excluded = mu_arena_strdup(arena, filter.excluded ? filter.excluded : "");
+    } else {
+        job->filter = (struct mu_job_filter){0};
+    }
+    job->decisive_end = NULL;
     job->spec.data = mu_arena_copy(arena, job->spec.data, job->spec.size);
     job->is_cpu_declared = job->has_options && job->needs_count > 0;
     if (job->needs_count == 0) {

@@ -15,6 +15,8 @@ job_size(const struct mu_job *job)
     size_t size = job->spec.size + strlen(job->name) + strlen(job->user) + strlen(job->queue) +
                   strlen(job->node) + strlen(job->resource) + strlen(job->series);
 
+    size += job->filter.constraint ? strlen(job->filter.constraint) : 0;
+    size += job->filter.excluded ? strlen(job->filter.excluded) : 0;
     for (uint32_t i = 0; i < job->needs_count; i++) {
         size += strlen(job->needs[i].name) + sizeof(job->needs[i]);
     }

@@ -366,6 +366,7 @@ struct mu_config_options {
     int64_t balance_hold_ms;
     int32_t job_user_limit; /* 0: none. */
     int64_t job_aging_ms;   /* 0: no aging. */
+    bool job_use_members;
     const char *fencing_reaction; /* "stop" or "panic" */
 };
 

@@ -124,6 +124,8 @@ struct mu_effect_job {
     const struct mu_job *job;     /* BEGIN only. */
     uint64_t number;              /* Of the run. */
     int32_t memory_limit_mib;     /* BEGIN only; 0: none. */
+    struct mu_pair *hosts;        /* BEGIN only; as in struct mu_job_order. */
+    uint32_t hosts_count;
 };
 
 /* Every member gets each batch once, as it is applied. There is none for what a node learns

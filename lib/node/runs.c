@@ -8,6 +8,7 @@
 #include "job/prefetch.h"
 #include "node/core_private.h"
 #include "replica/job_context.h"
+#include "replica/job_hosts.h"
 
 struct mu_runs_stamp
 mu_runs_state_stamp(const struct mu_core *core)
@@ -175,6 +176,16 @@ load_find(const struct mu_core *core, const struct mu_runs *runs)
     return is_local_node(core, runs) ? own : mu_remote_loads_find(core, runs->node_id);
 }
 
+/* A daemon that does not know the kind of the job refuses an order without a command. */
+static void
+order_downgrade(const struct mu_core_link *link, struct mu_job_order *order)
+{
+    if (order->kind != MU_JOB_KIND_ARRAY && link && link->version < MU_LINK_VERSION_JOB_KINDS) {
+        order->kind = MU_JOB_KIND_ARRAY;
+        order->spec.words_count = 0;
+    }
+}
+
 /* A run that is stopped in the same step never starts, and its task waits again. */
 static void
 run_start(struct mu_core *core, struct mu_runs *runs, const struct mu_job_run *run,
@@ -183,13 +194,19 @@ run_start(struct mu_core *core, struct mu_runs *runs, const struct mu_job_run *r
     const struct mu_job *job = mu_job_table_find(&core->state.jobs, run->job);
     int32_t memory_limit_mib = mu_job_context_memory_limit_mib(
         &core->state, job, run->node_id, load_find(core, runs), &core->scratch);
+    struct mu_pair *hosts = NULL;
+    const uint32_t hosts_count = job->kind == MU_JOB_KIND_WIDE
+                                     ? mu_job_hosts_list(&core->state, job, &core->scratch, &hosts)
+                                     : 0;
 
     if (is_local_node(core, runs)) {
         mu_core_add(core, MU_EFFECT_JOB_BEGIN)->job =
             (struct mu_effect_job){.run = mu_arena_copy(&core->scratch, run, sizeof(*run)),
                                    .job = job,
                                    .number = run->number,
-                                   .memory_limit_mib = memory_limit_mib};
+                                   .memory_limit_mib = memory_limit_mib,
+                                   .hosts = hosts,
+                                   .hosts_count = hosts_count};
     } else {
         struct mu_work work = {.type = MU_WORK_BEGIN,
                                .is_stopping =
@@ -198,6 +215,9 @@ run_start(struct mu_core *core, struct mu_runs *runs, const struct mu_job_run *r
         (void)mu_job_order_make(job, run, mu_state_find_node(&core->state, run->node_id)->name,
                                 &core->scratch, &work.order);
         work.order.memory_mib = memory_limit_mib;
+        work.order.hosts = hosts;
+        work.order.hosts_count = hosts_count;
+        order_downgrade(mu_links_find(core, runs->node_id), &work.order);
         mu_remote_work_send(core, runs->node_id, &work);
     }
     if (is_stopping) {

@@ -22,6 +22,9 @@ mask_job(struct mu_redaction *redaction, struct mu_job *job)
 {
     drop_command(redaction, &job->spec);
     mu_redact_text(redaction, &job->name);
+    if (job->decisive_end) {
+        mu_redact_text(redaction, &job->decisive_end->text);
+    }
 }
 
 static void

@@ -27,6 +27,7 @@ enum {
     MU_LINK_VERSION_HEALTH_CHECK = 2, /* A request can be a health check. */
     MU_LINK_VERSION_ADDRESSES = 2,    /* The node monitors the links of addresses. */
     MU_LINK_VERSION_MACHINE_ID = 2,   /* A WELCOME can identify the machine. */
+    MU_LINK_VERSION_JOB_KINDS = 2,    /* An order can be of a wide job or a map. */
     MU_LINK_PORT = 3121,
     MU_LINK_SIZE_MAX = 4 << 20,        /* From an executor. */
     MU_LINK_REMOTE_SIZE_MAX = 1 << 20, /* From a remote daemon. */

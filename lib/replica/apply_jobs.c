@@ -61,12 +61,12 @@ queued_entries_size(const struct mu_state *state)
 
 /* Whether the node can still take what it was to be given. */
 static bool
-is_node_boot_current(const struct mu_state *state, const struct mu_job_entry *entry)
+is_node_boot_current(const struct mu_state *state, uint32_t node_id, uint64_t life)
 {
-    const struct mu_state_node *node = mu_state_find_node(state, entry->node_id);
+    const struct mu_state_node *node = mu_state_find_node(state, node_id);
 
     return node && node->state == MU_NODE_STATE_ACTIVE &&
-           mu_job_hash_boot_id(node->boot_id) == entry->life;
+           mu_job_hash_boot_id(node->boot_id) == life;
 }
 
 /* The expiry of no job changes nothing; see node/ticket_commit.h. */
@@ -102,7 +102,12 @@ entry_check(struct mu_apply *apply, const struct mu_job_entry *entry, size_t siz
     case MU_JOB_ENTRY_SUBMIT:
         return mu_job_validate_submission(&entry->job, err);
     case MU_JOB_ENTRY_GRANT:
-        return is_node_boot_current(state, entry) ? 0 : -EAGAIN;
+        return is_node_boot_current(state, entry->node_id, entry->life) ? 0 : -EAGAIN;
+    case MU_JOB_ENTRY_GRANT_WIDE:
+        return MU_ANY(host, entry->hosts, entry->hosts_count,
+                      !is_node_boot_current(state, host->node_id, host->life))
+                   ? -EAGAIN
+                   : 0;
     case MU_JOB_ENTRY_END:
         return mu_job_table_find_run(&state->jobs, entry->number) ? 0 : -ENOENT;
     case MU_JOB_ENTRY_LOST:
@@ -192,16 +197,21 @@ reporting_node_find(const struct mu_apply *apply, const struct mu_job_entry *ent
 }
 
 /* A member of release 0.3 that has joined since the message was sent cannot decode it, so it must
- * not change the state of any other. Such an entry is always sent alone. */
+ * not change the state of any other. A request is always sent alone. */
 static bool
-unsupported_procedure_refuse(struct mu_apply *apply, const struct mu_body_jobs *body)
+unsupported_entries_refuse(struct mu_apply *apply, const struct mu_body_jobs *body)
 {
-    if (body->entries_count == 0 || !mu_procedure_needs_feature_level(body->entries) ||
-        mu_state_level(apply->state) >= MU_FEATURE_PROCEDURE) {
+    const uint32_t level = mu_state_level(apply->state);
+
+    if (!MU_ANY(entry, body->entries, body->entries_count,
+                (level < MU_FEATURE_PROCEDURE && mu_procedure_needs_feature_level(entry)) ||
+                    (level < MU_FEATURE_JOB_EXTENSIONS && mu_job_entry_has_extensions(entry)))) {
         return false;
     }
-    mu_apply_answer(apply, body->entries->request, -EAGAIN,
-                    "a node with an earlier release has joined during the request; try again");
+    if (body->entries->request != 0) {
+        mu_apply_answer(apply, body->entries->request, -EAGAIN,
+                        "a node with an earlier release has joined during the request; try again");
+    }
     return true;
 }
 
@@ -211,7 +221,7 @@ mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
     struct mu_state *state = apply->state;
     size_t size_waiting = queued_entries_size(state);
 
-    if (unsupported_procedure_refuse(apply, body)) {
+    if (unsupported_entries_refuse(apply, body)) {
         return;
     }
     if (mu_state_level(state) < MU_FEATURE_RULES_0_3 && has_options(body)) {
@@ -535,12 +545,21 @@ mu_apply_jobs_replay(struct mu_jobs *jobs, struct mu_arena *arena, struct mu_are
     }
 }
 
-/* A request that needs the feature becomes one about job 0, which is refused. */
+static bool
+is_newer_than_0_3(const struct mu_job_entry *entry)
+{
+    return mu_procedure_needs_feature_level(entry) || mu_job_entry_has_extensions(entry);
+}
+
+/* A request of a procedure becomes one about job 0, which is refused. */
 static void
-procedure_entry_downgrade(const struct mu_apply *apply, struct mu_job_entry *entry)
+entry_downgrade_to_0_3(const struct mu_apply *apply, struct mu_job_entry *entry)
 {
     struct mu_update update = {0};
 
+    if (mu_job_entry_has_extensions(entry)) {
+        mu_job_downgrade_entry_extensions(entry);
+    }
     if (!mu_procedure_needs_feature_level(entry)) {
         return;
     }
@@ -550,6 +569,26 @@ procedure_entry_downgrade(const struct mu_apply *apply, struct mu_job_entry *ent
         entry->update = mu_body_encode(apply->scratch, mu_update_visit, &update);
     } else {
         entry->type = MU_JOB_ENTRY_CONTROL;
+    }
+}
+
+static void
+extended_jobs_cancel(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+    struct mu_job_downgraded *stopped;
+    const uint32_t count = mu_job_downgrade_extensions(&state->jobs, state->arena, apply->scratch,
+                                                       state->wall_ms, &stopped);
+
+    for (uint32_t i = 0; i < count; i++) {
+        mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_REQUEST, NULL,
+                       "job %llu is cancelled: a node with Muster 0.3 has joined, which supports "
+                       "no maps, wide jobs or constraints; upgrade that node, and submit it again",
+                       (unsigned long long)stopped[i].id);
+    }
+    /* As in mu_apply_jobs_downgrade(), for the disks. */
+    if (count > 0) {
+        entry_add(apply, &(struct mu_job_entry){.type = MU_JOB_ENTRY_EXPIRE});
     }
 }
 
@@ -564,13 +603,14 @@ mu_apply_procedures_downgrade(struct mu_apply *apply)
     }
     state->jobs.procedures = (struct mu_procedures){0};
     mu_update_downgrade(&state->jobs.update);
+    extended_jobs_cancel(apply);
     for (uint32_t i = 0; i < state->job_entries_count; i++) {
         struct mu_state_job_entry *waiting = &state->job_entries[i];
         struct mu_job_entry entry = {0};
 
         if (mu_body_decode(apply->scratch, waiting->bytes, mu_job_entry_visit, &entry) &&
-            mu_procedure_needs_feature_level(&entry)) {
-            procedure_entry_downgrade(apply, &entry);
+            is_newer_than_0_3(&entry)) {
+            entry_downgrade_to_0_3(apply, &entry);
             waiting->type = entry.type;
             waiting->bytes = mu_body_encode(state->arena, mu_job_entry_visit, &entry);
         }
@@ -578,7 +618,7 @@ mu_apply_procedures_downgrade(struct mu_apply *apply)
     if (state->proposal.is_present && state->proposal.is_jobs &&
         mu_body_decode(apply->scratch, state->proposal.job_batch, batch_visit, &batch)) {
         for (uint32_t i = 0; i < batch.body.entries_count; i++) {
-            procedure_entry_downgrade(apply, &batch.body.entries[i]);
+            entry_downgrade_to_0_3(apply, &batch.body.entries[i]);
         }
         state->proposal.job_batch = mu_body_encode(state->arena, batch_visit, &batch);
     }

@@ -81,6 +81,8 @@ enum {
     MU_FEATURE_PROBE_SETS = 9,
     /* The state records the machine of each node. */
     MU_FEATURE_MACHINE_ID = 9,
+    /* Jobs have the extensions of job/job.h: several nodes, maps, and filters. */
+    MU_FEATURE_JOB_EXTENSIONS = 9,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

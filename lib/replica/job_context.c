@@ -17,10 +17,11 @@
 #include "replica/fence_lease.h"
 #include "replica/job_context.h"
 #include "replica/job_health.h"
+#include "replica/job_hosts.h"
 #include "replica/remotes.h"
 #include "replica/safety.h"
 
-static const char queue_prefix[] = "job-queue-";
+static const char queue_prefix[] = MU_JOB_QUEUE_PREFIX;
 
 struct builder {
     const struct mu_state *state;
@@ -237,6 +238,24 @@ mu_job_context_memory_limit_mib(const struct mu_state *state, const struct mu_jo
 }
 
 uint32_t
+mu_job_context_count_cpus(const struct mu_state *state)
+{
+    uint64_t sum = 0;
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        const char *declared = capacity_find(state, node, "cpu");
+        int32_t cpus;
+
+        if (!declared || mu_text_parse_score(declared, &cpus) < 0) {
+            cpus = cpus_count(state, node, NULL);
+        }
+        sum += cpus > 1 ? (uint32_t)cpus : 1;
+    }
+    return sum < UINT32_MAX ? (uint32_t)sum : UINT32_MAX;
+}
+
+uint32_t
 mu_job_context_measured_cpus(const struct mu_state *state, const struct mu_load *load)
 {
     const struct mu_state_node *node = mu_state_find_node(state, load->node_id);
@@ -365,22 +384,6 @@ node_active_resources_record(const struct builder *builder, const struct mu_stat
     }
 }
 
-/* The number behind 'word' in 'text', such as 4 in "at-once=4 per-node=1"; 0: none. */
-static uint32_t
-queue_limit_read(const char *text, const char *word)
-{
-    const char *found = strstr(text, word);
-    uint32_t value = 0;
-
-    if (!found) {
-        return 0;
-    }
-    for (found += strlen(word); *found >= '0' && *found <= '9' && value < 1000000; found++) {
-        value = value * 10 + (uint32_t)(*found - '0');
-    }
-    return value;
-}
-
 static void
 queues_make(const struct builder *builder, struct mu_job_context *context)
 {
@@ -403,9 +406,8 @@ queues_make(const struct builder *builder, struct mu_job_context *context)
             }
             value = mu_config_lookup(&config->properties, name, &builder->input, NULL);
             if (value && !is_known) {
-                *mu_vec_add(builder->arena, &queues) = (struct mu_job_queue){
-                    name + strlen(queue_prefix), queue_limit_read(value, "at-once="),
-                    queue_limit_read(value, "per-node=")};
+                *mu_vec_add(builder->arena, &queues) =
+                    mu_job_queue_read(name + strlen(queue_prefix), value, builder->arena);
             }
         }
     }
@@ -599,6 +601,15 @@ needs_service_utilization(const struct mu_state *state)
                   job->ended_ms == 0 && *job->resource);
 }
 
+static bool
+has_filter(const struct mu_job_context *context)
+{
+    return MU_ANY(queue, context->queues, context->queues_count,
+                  !mu_job_filter_is_empty(&queue->filter)) ||
+           MU_ANY(job, context->jobs->jobs, context->jobs->jobs_count,
+                  job->ended_ms == 0 && job->filter.constraint && *job->filter.constraint);
+}
+
 /* The loss of another task on its node would take an abandoned command out of the table too. */
 static void
 abandoned_command_nodes_block(const struct mu_state *state, struct mu_job_context *context)
@@ -622,7 +633,8 @@ mu_job_context_make(const struct mu_state *state, const struct mu_loads *loads, 
     struct builder builder = {.state = state, .arena = arena, .input.now_ms = wall_ms};
     bool has_services = needs_service_utilization(state);
     struct mu_job_context context = {.jobs = &state->jobs, .wall_ms = wall_ms};
-    struct mu_config_options options = {0};
+    struct mu_config_options options = {.job_use_members = true};
+    bool has_filters;
 
     if (state->config) {
         mu_config_options_at(state->config, wall_ms, &options, NULL);
@@ -633,6 +645,8 @@ mu_job_context_make(const struct mu_state *state, const struct mu_loads *loads, 
     context.memo = mu_arena_new(arena, struct mu_job_memo, 1);
     context.memo->arena = arena;
     context.nodes = mu_arena_new(arena, struct mu_job_node, state->nodes_count + 1);
+    queues_make(&builder, &context);
+    has_filters = has_filter(&context);
     pending_actions_index(&builder);
     if (has_services) {
         builder.targets = mu_safety_list_targets(arena, state);
@@ -654,14 +668,18 @@ mu_job_context_make(const struct mu_state *state, const struct mu_loads *loads, 
                          (node->state == MU_NODE_STATE_ACTIVE &&
                           (mu_safety_is_said_of(state, node, "standby") ||
                            mu_update_is_node_drained(&state->jobs.update, node->name)));
+        to->is_reserved_member = !node->is_remote && !options.job_use_members;
         capacities_make(&builder, node, to);
+        if (has_filters) {
+            to->attributes_count =
+                mu_job_hosts_list_attributes(state, node, wall_ms, arena, &to->attributes);
+        }
         if (has_services) {
             node_active_resources_record(&builder, node, to);
         }
     }
     abandoned_command_nodes_block(state, &context);
     qsort(context.nodes, context.nodes_count, sizeof(*context.nodes), node_cmp);
-    queues_make(&builder, &context);
     context.obstacle = cluster_blocked_reason(&builder, &options);
     return context;
 }

@@ -15,6 +15,9 @@ struct mu_job_context mu_job_context_make(const struct mu_state *state,
                                           const struct mu_loads *loads, int64_t wall_ms,
                                           struct mu_arena *arena);
 
+/* Returns the capacity "cpu" of all nodes together; a node of unknown size counts as one. */
+uint32_t mu_job_context_count_cpus(const struct mu_state *state);
+
 /* Returns the capacity "cpu" that 'load' gives its node; 0 if it is declared or unknown. */
 uint32_t mu_job_context_measured_cpus(const struct mu_state *state, const struct mu_load *load);
 

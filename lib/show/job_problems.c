@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "base/vec.h"
+#include "job/suspect.h"
 #include "replica/job_health.h"
 
 struct report {
@@ -50,6 +51,51 @@ add_lost_job_problems(struct report *report)
                         ? NULL
                         : mu_text_make(report->arena, "muster job retry %" PRIu64, job->id),
                 .since_ms = job->ended_ms});
+    }
+}
+
+static void
+add_suspect_node_problem(struct report *report, const struct mu_job_node_results *results)
+{
+    const struct mu_state *state = report->context->state;
+    const struct mu_job_end *end = results->last_failure;
+    const struct mu_state_node *node = mu_state_find_node(state, results->node_id);
+
+    if (!node) {
+        return;
+    }
+    add_problem(report,
+                &(struct mu_diagnostic){
+                    .severity = MU_SEVERITY_NOTICE,
+                    .object = "jobs",
+                    .node = node->name,
+                    .message = mu_text_make(
+                        report->arena,
+                        "tasks of job %" PRIu64 " (%s) keep failing on %s, but not elsewhere",
+                        end->job, mu_job_table_find(&state->jobs, end->job)->name, node->name),
+                    .detail = mu_text_make(
+                        report->arena,
+                        "other nodes are preferred until such a task succeeds there; "
+                        "for the cause, run: muster job %s %" PRIu64 ".%" PRIu32,
+                        end->how == MU_JOB_REFUSED ? "show" : "output", end->job,
+                        mu_job_task_index(mu_job_table_find(&state->jobs, end->job), end->part)),
+                    .since_ms = end->ended_ms});
+}
+
+static void
+add_suspect_node_problems(struct report *report)
+{
+    const struct mu_job_failures failures = mu_job_failures_read(
+        &report->context->state->jobs, report->context->wall_ms, report->arena);
+
+    for (size_t i = 0; i < failures.groups.count; i++) {
+        const struct mu_job_group *group = &failures.groups.items[i];
+
+        for (size_t k = 0; group->reference.successes > 0 && k < group->nodes.count; k++) {
+            if (mu_job_tally_is_suspect(&group->nodes.items[k].tally, &group->reference)) {
+                add_suspect_node_problem(report, &group->nodes.items[k]);
+            }
+        }
     }
 }
 
@@ -110,6 +156,7 @@ mu_job_problems_list(const struct mu_status_context *context, struct mu_arena *a
     struct report report = {.context = context, .arena = arena, .problems.arena = arena};
 
     add_lost_job_problems(&report);
+    add_suspect_node_problems(&report);
     add_all_schedule_problems(&report);
     return report.problems;
 }

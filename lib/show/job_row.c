@@ -17,6 +17,15 @@ mu_show_job_sanitize_text(const char *text, struct mu_arena *scratch)
     return text[0] ? json_string(mu_text_clean(scratch, text, MU_TEXT_LINE)) : json_null();
 }
 
+void
+mu_show_job_add_filter(json_t *object, const struct mu_job_filter *filter, struct mu_arena *scratch)
+{
+    if (!mu_job_filter_is_empty(filter)) {
+        mu_field_set(object, "constraint", mu_show_job_sanitize_text(filter->constraint, scratch));
+        mu_field_set(object, "exclude", mu_show_job_sanitize_text(filter->excluded, scratch));
+    }
+}
+
 static json_t *
 task_counts_json(const struct mu_job *job)
 {
@@ -50,6 +59,9 @@ summary_json(const struct mu_job *job, struct mu_arena *scratch)
     mu_field_set(row, "node", mu_show_job_sanitize_text(job->node, scratch));
     mu_field_set(row, "resource", mu_show_job_sanitize_text(job->resource, scratch));
     mu_field_set(row, "once", json_boolean(job->is_once));
+    if (job->kind != MU_JOB_KIND_ARRAY) {
+        mu_field_set(row, "kind", json_string(mu_job_kind_name(job->kind)));
+    }
     if (job->unmet != 0 && job->ended_ms != 0) {
         mu_field_set(row, "unmet", json_integer((json_int_t)job->unmet));
     }
@@ -134,6 +146,7 @@ detail_fields_add(json_t *row, const struct mu_job *job, struct mu_arena *scratc
     }
     spec_fields_add(row, job, scratch);
     mu_field_set(row, "needs", needs);
+    mu_show_job_add_filter(row, &job->filter, scratch);
     dependency_fields_add(row, job);
     mu_field_set(row, "first_index", json_integer(mu_job_task_index(job, 1)));
     mu_field_set(row, "index_step", json_integer(job->index_step > 0 ? job->index_step : 1));

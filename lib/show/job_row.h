@@ -39,4 +39,8 @@ json_t *mu_show_job_finished_run(const struct mu_state *state, const struct mu_j
 const struct mu_job_end *mu_show_job_find_first_failure(const json_t *row,
                                                         const struct mu_job_results *results);
 
+/* Adds the fields "constraint" and "exclude", unless the filter is empty. */
+void mu_show_job_add_filter(json_t *object, const struct mu_job_filter *filter,
+                            struct mu_arena *scratch);
+
 #endif /* MU_SHOW_JOB_ROW_H */

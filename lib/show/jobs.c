@@ -324,6 +324,7 @@ queues_json(const struct view *view)
                               mu_show_job_sanitize_text(queue->name, view->scratch), "at_once",
                               (json_int_t)queue->at_once, "per_node", (json_int_t)queue->per_node,
                               "waiting", waiting, "running", running));
+        mu_show_job_add_filter(json_array_get(queues, i), &queue->filter, view->scratch);
     }
     return queues;
 }

@@ -2,6 +2,7 @@
 <!-- SPDX-License-Identifier: GPL-2.0-or-later -->
 <service>
   <short>Muster remote node</short>
-  <description>Connections from a Muster cluster to a remote node.</description>
+  <description>Connections from a Muster cluster to a remote node, and between the nodes of a job.</description>
   <port protocol="tcp" port="3121"/>
+  <port protocol="tcp" port="7700-7827"/>
 </service>

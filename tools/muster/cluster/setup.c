@@ -12,27 +12,9 @@
 #include "base/text.h"
 #include "sys/spawn.h"
 #include "tools/common/cli/arguments.h"
+#include "tools/muster/cli/helper.h"
 #include "tools/muster/cli/json_result.h"
 #include "tools/muster/commands.h"
-
-enum { PATH_SIZE = 1024 };
-
-/* Searches beside this program in a build tree, otherwise relative to its installation
- * directory. */
-static const char *
-program_find(struct mu_tool *tool)
-{
-    char directory[PATH_SIZE];
-    ssize_t length = readlink("/proc/self/exe", directory, sizeof(directory) - 1);
-    const char *path;
-
-    directory[length > 0 ? length : 0] = '\0';
-    directory[strrchr(directory, '/') ? strrchr(directory, '/') - directory : 0] = '\0';
-    path = mu_text_make(&tool->arena, "%s/muster-setup", directory);
-    return access(path, X_OK) == 0
-               ? path
-               : mu_text_make(&tool->arena, "%s/../libexec/muster/muster-setup", directory);
-}
 
 /* An interrupt is for the other program, which undoes what it has started. */
 static int
@@ -44,7 +26,7 @@ program_run(struct mu_tool *tool, int argc, char **argv)
     } flags[] = {{tool->is_yes, "--yes"},          {tool->is_dry_run, "--dry-run"},
                  {tool->is_forced, "--force"},     {tool->is_quiet, "--quiet"},
                  {tool->is_json, "--format=json"}, {tool->is_waiting, "--wait"}};
-    const char *program = program_find(tool);
+    const char *program = mu_helper_find(tool, "muster-setup");
     char **words = mu_arena_new(&tool->arena, char *, (size_t)argc + tool->given.count + 13);
     int count = 0;
     int status;

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "api/job_request.h"
 #include "base/text.h"
 #include "job/task_list.h"
 #include "tools/common/cli/error.h"
@@ -13,7 +12,6 @@
 #include "tools/muster/commands.h"
 #include "tools/muster/job/job_names.h"
 #include "tools/muster/job/job_options.h"
-#include "tools/muster/job/job_paths.h"
 #include "tools/muster/job/job_preview.h"
 #include "tools/muster/job/job_query.h"
 
@@ -30,47 +28,13 @@ submit(struct mu_tool *tool, json_t *request, uint64_t *ret_id)
     return code;
 }
 
-/* Fills in 'job' from the command line. Returns an exit code. */
-static int
-submission_read(struct mu_tool *tool, int argc, char **argv, json_t *job)
-{
-    struct mu_job_paths paths = {0};
-    int own_count = argc - tool->rest_count;
-    json_t *words = json_array();
-    int code = mu_job_options_read(tool, job, &paths);
-
-    for (int i = own_count; i < argc; i++) {
-        (void)json_array_append_new(words, mu_job_request_encode_bytes(argv[i], &tool->arena));
-    }
-    (void)json_object_set_new(job, "command", words);
-    if (code) {
-        return code;
-    }
-    if (own_count > 0) {
-        return mu_tool_usage(tool,
-                             "unexpected argument \"%s\": the command must follow \"--\", as in "
-                             "\"muster job submit -- %s ...\"; to send a file to the node, use "
-                             "--script FILE",
-                             argv[0], argv[0]);
-    }
-    if (tool->rest_count == 0 && !paths.script) {
-        return mu_tool_usage(tool, "missing argument: COMMAND (after \"--\"), or --script FILE "
-                                   "(\"-\" for standard input)");
-    }
-    if (tool->file) {
-        return mu_error_needs_cluster(tool);
-    }
-    paths.program = paths.script ? NULL : argv[0];
-    return mu_job_paths_read_options(tool, &paths, job);
-}
-
 int
 mu_muster_job_submit(struct mu_tool *tool, int argc, char **argv)
 {
     json_t *job = json_object();
     json_auto_t *requests = json_pack("[{s:s, s:o}]", "request", "job-submit", "job", job);
     uint64_t id = 0;
-    int code = submission_read(tool, argc, argv, job);
+    int code = mu_job_options_read_submission(tool, argc, argv, job);
 
     if (!code) {
         code = tool->is_dry_run ? mu_job_preview_show(tool, requests)

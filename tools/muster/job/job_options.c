@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "api/job_request.h"
+#include "base/limits.h"
 #include "base/text.h"
 #include "job/job.h"
 #include "job/need.h"
@@ -17,6 +18,7 @@
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/timespec.h"
+#include "tools/muster/job/job_paths.h"
 
 /* A submission while its options are read; 'code' is that of the first that makes no
  * sense. */
@@ -84,6 +86,31 @@ take_text(struct form *form, const char *option, const char *name, bool is_selec
         field_put(form, name, text);
     } else if (value) {
         form->code = mu_error_invalid_value(form->tool, value, option, "UTF-8");
+    }
+}
+
+/* A repeated option adds to the list. */
+static void
+take_list(struct form *form, const char *option, const char *name)
+{
+    struct mu_text_buffer list;
+    const char *value = NULL;
+    size_t cursor = 0;
+    json_t *text;
+
+    mu_text_buffer_init(&list, &form->tool->arena);
+    while (!form->code && (value = mu_arguments_next_value(form->tool, option, &cursor))) {
+        if (!value[0]) {
+            form->code = mu_tool_reject(form->tool, MU_TOOL_USAGE, option,
+                                        "option \"%s\" needs a value", option);
+        }
+        mu_text_buffer_add(&list, list.length > 0 ? ",%s" : "%s", value);
+    }
+    text = list.length > 0 ? json_string(list.data) : NULL;
+    if (text) {
+        field_put(form, name, text);
+    } else if (list.length > 0) {
+        form->code = mu_error_invalid_value(form->tool, list.data, option, "UTF-8");
     }
 }
 
@@ -399,8 +426,8 @@ mu_job_options_read_time(struct mu_tool *tool, const char *option, json_t *objec
     return form.code;
 }
 
-int
-mu_job_options_read(struct mu_tool *tool, json_t *job, struct mu_job_paths *ret_paths)
+static int
+options_read(struct mu_tool *tool, json_t *job, struct mu_job_paths *ret_paths)
 {
     struct form *form = &(struct form){.tool = tool, .job = job};
     const char *directory;
@@ -409,6 +436,9 @@ mu_job_options_read(struct mu_tool *tool, json_t *job, struct mu_job_paths *ret_
     take_text(form, "--queue", "queue", false);
     take_text(form, "--node", "node", true);
     take_text(form, "--with", "resource", true);
+    take_number(form, "--nodes", "nodes", 1, MU_NODES_COUNT_MAX);
+    take_list(form, "--constraint", "constraint");
+    take_list(form, "--exclude", "exclude");
     take_priority(form);
     take_number(form, "--retries", "retries", 0, MU_JOB_RETRIES_MAX);
     take_duration(form, "--retry-delay", "retry_delay_ms", 0);
@@ -438,4 +468,37 @@ mu_job_options_read(struct mu_tool *tool, json_t *job, struct mu_job_paths *ret_
                            "time of the job, use --limit");
     }
     return form->code;
+}
+
+int
+mu_job_options_read_submission(struct mu_tool *tool, int argc, char **argv, json_t *job)
+{
+    struct mu_job_paths paths = {0};
+    int own_count = argc - tool->rest_count;
+    json_t *words = json_array();
+    int code = options_read(tool, job, &paths);
+
+    for (int i = own_count; i < argc; i++) {
+        (void)json_array_append_new(words, mu_job_request_encode_bytes(argv[i], &tool->arena));
+    }
+    (void)json_object_set_new(job, "command", words);
+    if (code) {
+        return code;
+    }
+    if (own_count > 0) {
+        return mu_tool_usage(tool,
+                             "unexpected argument \"%s\": the command must follow \"--\", as in "
+                             "\"muster job %s -- %s ...\"; to send a file to the node, use "
+                             "--script FILE",
+                             argv[0], tool->datum, argv[0]);
+    }
+    if (tool->rest_count == 0 && !paths.script) {
+        return mu_tool_usage(tool, "missing argument: COMMAND (after \"--\"), or --script FILE "
+                                   "(\"-\" for standard input)");
+    }
+    if (tool->file) {
+        return mu_error_needs_cluster(tool);
+    }
+    paths.program = paths.script ? NULL : argv[0];
+    return mu_job_paths_read_options(tool, &paths, job);
 }

@@ -10,11 +10,10 @@
 #include <stdint.h>
 
 #include "tools/common/cli/tool.h"
-#include "tools/muster/job/job_paths.h"
 
-/* Sets the fields of 'job', except for the options that name files. Returns an exit code. */
-MU_NODISCARD int mu_job_options_read(struct mu_tool *tool, json_t *job,
-                                     struct mu_job_paths *ret_paths);
+/* Fills in 'job' from the command line of "job submit" or "job map". Returns an exit code. */
+MU_NODISCARD int mu_job_options_read_submission(struct mu_tool *tool, int argc, char **argv,
+                                                json_t *job);
 
 /* Sets the field 'name' of 'object' to the future time that 'option' gives, if it is present.
  * Returns an exit code. */

@@ -324,6 +324,22 @@ mu_muster_job_list(struct mu_tool *tool, int argc, char **argv)
     return code;
 }
 
+static void
+queue_filters_print(const json_t *answer)
+{
+    mu_field_foreach(queue, answer, "queues")
+    {
+        if (mu_field_text(queue, "constraint")) {
+            mu_output_format("Queue %s uses only nodes with: %s\n", mu_field_text(queue, "name"),
+                             mu_field_text(queue, "constraint"));
+        }
+        if (mu_field_text(queue, "exclude")) {
+            mu_output_format("Queue %s excludes: %s\n", mu_field_text(queue, "name"),
+                             mu_field_text(queue, "exclude"));
+        }
+    }
+}
+
 int
 mu_muster_job_queues(struct mu_tool *tool, int argc, char **argv)
 {
@@ -362,6 +378,7 @@ mu_muster_job_queues(struct mu_tool *tool, int argc, char **argv)
     }
     if (i > 0) {
         mu_table_print(&table);
+        queue_filters_print(answer);
     } else {
         mu_output_line("No queues are configured. To create one, run: muster "
                        "configure property job-queue-NAME=\"at-once=4 "

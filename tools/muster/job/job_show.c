@@ -312,7 +312,14 @@ write_job(struct mu_tool *tool, const json_t *job)
                      mu_job_text_state(job, &color));
     write_field("reason", state_reason_text(tool, job));
     write_field("tasks", mu_job_text_progress(tool, job));
-    write_task_array(tool, job);
+    if (mu_field_text(job, "kind")) {
+        write_field("kind",
+                    mu_field_text_equals(job, "kind", "map")
+                        ? "map; each task here is a slot that runs many inputs"
+                        : "wide; one task on each node, of which the first runs the command");
+    } else {
+        write_task_array(tool, job);
+    }
     write_field("command", quoted_command_text(tool, json_object_get(job, "command")));
     if (mu_field_number(job, "script_size") > 0) {
         write_field("script", mu_text_make(&tool->arena, "%s bytes",
@@ -326,6 +333,8 @@ write_job(struct mu_tool *tool, const json_t *job)
     write_field("priority", nonzero_field_text(tool, job, "priority"));
     write_field("queue", mu_field_text(job, "queue"));
     write_field("only on", mu_field_text(job, "node"));
+    write_field("constraint", mu_field_text(job, "constraint"));
+    write_field("not on", mu_field_text(job, "exclude"));
     write_field("with", mu_field_text(job, "resource"));
     write_field("after", strings_join(tool, json_object_get(job, "after")));
     write_field("on failure", strings_join(tool, json_object_get(job, "after_failure")));

@@ -1,0 +1,393 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Serves the connections of the slots: sends them files and tasks, and spools their output. */
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/field.h"
+#include "base/map.h"
+#include "sys/clock.h"
+#include "tools/task/mapper.h"
+
+enum {
+    /* After this time a slot is requeued, so that the scheduler can prefer other jobs. */
+    SLOT_MS = 30000,
+    OPEN_MS = 30000,
+    STALL_MS = 10 * 60 * 1000,
+    SCRATCH_SIZE_MAX = 16 << 20,
+};
+
+static unsigned char chunk[MU_TASK_ARGUMENT_SIZE];
+
+static void
+slot_send(const struct mu_mapper_slot *slot, const struct mu_task_frame *frame)
+{
+    static unsigned char buffer[MU_TASK_FRAME_SIZE];
+
+    mu_tls_stream_send(slot->stream, mu_task_frame_encode(frame, buffer));
+}
+
+static void
+slot_free(struct mu_mapper_slot *slot)
+{
+    struct mu_mapper_slot **at = &slot->mapper->slots;
+
+    while (*at != slot) {
+        at = &(*at)->next;
+    }
+    *at = slot->next;
+    mu_mapper_schedule_work(slot->mapper);
+    mu_tls_stream_free(slot->stream);
+    free(slot);
+}
+
+/* The slot kills its command when it notices, but its task must wait until that is certain. */
+static void
+slot_disconnect(struct mu_mapper_slot *slot)
+{
+    if (slot->state == MU_MAPPER_SLOT_BUSY) {
+        mu_tls_stream_free(slot->stream);
+        slot->stream = NULL;
+    } else {
+        slot_free(slot);
+    }
+}
+
+static void
+slot_close(struct mu_mapper_slot *slot, enum mu_task_close reason)
+{
+    slot_send(slot, &(struct mu_task_frame){.type = MU_TASK_CLOSE, .value = reason});
+    slot->state = MU_MAPPER_SLOT_CLOSED;
+    slot->mapper->has_closed_job |=
+        reason == MU_TASK_CLOSE_SUCCESS || reason == MU_TASK_CLOSE_FAILURE;
+}
+
+static void
+broken_node_report(struct mu_mapper *mapper, uint32_t node)
+{
+    if (!mapper->is_node_reported[node] && mapper->dispatch.nodes[node].tally.streak > 0 &&
+        mu_dispatch_is_node_broken(&mapper->dispatch, node)) {
+        mapper->is_node_reported[node] = true;
+        mu_mapper_warn("tasks keep failing on %s, but not elsewhere; other nodes are preferred",
+                       mapper->node_names[node]);
+    }
+}
+
+/* The end and the status of the task are set. */
+static void
+task_finish(struct mu_mapper_slot *slot, enum mu_dispatch_result result)
+{
+    struct mu_mapper *mapper = slot->mapper;
+    struct mu_mapper_task *task = mu_mapper_get_task(mapper, slot->task);
+    const bool is_finished = mu_dispatch_record_result(&mapper->dispatch, slot->task, slot->node,
+                                                       result, mu_clock_now().ms);
+
+    if (!is_finished || task->end >= MU_MAPPER_LOST) {
+        mu_spool_stream_clear(&task->output);
+        mu_spool_stream_clear(&task->errors);
+    }
+    if (is_finished) {
+        task->node = slot->node;
+        mapper->finished_count++;
+        mapper->failed_count += task->status != 0;
+        mapper->backlog_size += task->input.size + task->output.size + task->errors.size;
+    }
+    slot->state = MU_MAPPER_SLOT_IDLE;
+    mu_mapper_schedule_work(mapper);
+}
+
+static void
+task_start(struct mu_mapper_slot *slot)
+{
+    struct mu_mapper *mapper = slot->mapper;
+    struct mu_mapper_task *task = mu_mapper_get_task(mapper, slot->task);
+    size_t size = mapper->block_size > 0 ? 0 : sizeof(chunk);
+
+    task->end = MU_MAPPER_EXITED;
+    slot->state = MU_MAPPER_SLOT_BUSY;
+    slot->cursor = (struct mu_spool_cursor){0};
+    if (mu_mapper_check_spool(
+            mapper, mu_spool_read(&mapper->inputs, &task->input, &slot->cursor, chunk, &size))) {
+        slot_send(slot, &(struct mu_task_frame){.type = mapper->block_size > 0 ? MU_TASK_RUN_PIPE
+                                                                               : MU_TASK_RUN,
+                                                .number = slot->task + 1,
+                                                .value = mapper->limit_ms,
+                                                .data = {chunk, size}});
+    }
+}
+
+static void
+file_start(struct mu_mapper_slot *slot)
+{
+    const struct mu_mapper_file *file = &slot->mapper->files[slot->files_count];
+
+    slot->state = MU_MAPPER_SLOT_COPYING;
+    slot->cursor = (struct mu_spool_cursor){0};
+    slot_send(slot, &(struct mu_task_frame){
+                        .type = MU_TASK_FILE,
+                        .value = file->mode,
+                        .data = {(const unsigned char *)file->name, strlen(file->name)}});
+}
+
+static enum mu_task_close
+final_close_reason(const struct mu_mapper *mapper, uint32_t node)
+{
+    if (mu_dispatch_is_node_broken(&mapper->dispatch, node)) {
+        return MU_TASK_CLOSE_REFUSE;
+    }
+    return mapper->failed_count > 0 || mapper->is_input_invalid ? MU_TASK_CLOSE_FAILURE
+                                                                : MU_TASK_CLOSE_SUCCESS;
+}
+
+/* 'has_worked': it has just finished a task, so that it makes progress even if files take long. */
+static void
+idle_slot_serve(struct mu_mapper_slot *slot, bool has_worked)
+{
+    struct mu_mapper *mapper = slot->mapper;
+    const int64_t now_ms = mu_clock_now().ms;
+    const bool is_old = now_ms - slot->started_ms >= SLOT_MS;
+    const uint64_t fresh = mapper->dispatch.next;
+
+    if (mapper->is_closing) {
+        slot_close(slot, final_close_reason(mapper, slot->node));
+    } else if (slot->files_count < mapper->files_count) {
+        file_start(slot);
+    } else if (!(is_old && has_worked) &&
+               mu_dispatch_take_task(&mapper->dispatch, slot->node,
+                                     mapper->backlog_size < MU_MAPPER_BACKLOG_SIZE, now_ms,
+                                     &slot->task)) {
+        if (slot->task == fresh) {
+            mapper->unstarted_size -= mu_mapper_get_task(mapper, fresh)->input.size;
+            mu_mapper_get_task(mapper, fresh)->output_start = mapper->outputs.size;
+        }
+        task_start(slot);
+    } else if (is_old &&
+               (!mapper->is_input_done || mapper->finished_count < mapper->dispatch.end)) {
+        slot_close(slot, MU_TASK_CLOSE_YIELD);
+    }
+}
+
+void
+mu_mapper_serve_slots(struct mu_mapper *mapper)
+{
+    for (struct mu_mapper_slot *slot = mapper->slots; slot; slot = slot->next) {
+        if (slot->state == MU_MAPPER_SLOT_IDLE) {
+            broken_node_report(mapper, slot->node);
+            idle_slot_serve(slot, false);
+        }
+    }
+}
+
+static bool
+file_read(const struct mu_mapper_file *file, struct mu_spool_cursor *cursor, size_t *size)
+{
+    const ssize_t count = pread(file->fd, chunk, *size, (off_t)cursor->offset);
+    const int error = errno;
+
+    *size = count > 0 ? (size_t)count : 0;
+    cursor->offset += *size;
+    if (count < 0 || (count == 0 && cursor->offset != (uint64_t)file->size)) {
+        mu_mapper_warn("cannot send \"%s\": %s", file->name,
+                       count < 0 ? strerror(error) : "it has changed while the map runs");
+        return false;
+    }
+    return true;
+}
+
+static void
+data_send(struct mu_mapper_slot *slot)
+{
+    struct mu_mapper *mapper = slot->mapper;
+    size_t size = MU_TASK_DATA_SIZE;
+
+    if (slot->state == MU_MAPPER_SLOT_COPYING) {
+        if (!file_read(&mapper->files[slot->files_count], &slot->cursor, &size)) {
+            mu_mapper_abort(mapper, EXIT_FAILURE);
+        }
+    } else {
+        (void)mu_mapper_check_spool(
+            mapper, mu_spool_read(&mapper->inputs, &mu_mapper_get_task(mapper, slot->task)->input,
+                                  &slot->cursor, chunk, &size));
+    }
+    if (mapper->exit_status == 0) {
+        slot_send(slot, &(struct mu_task_frame){.type = MU_TASK_DATA, .data = {chunk, size}});
+    }
+}
+
+static void
+output_receive(struct mu_mapper_slot *slot, const struct mu_task_frame *frame)
+{
+    struct mu_mapper *mapper = slot->mapper;
+    struct mu_mapper_task *task = mu_mapper_get_task(mapper, slot->task);
+
+    if (task->output.size + task->errors.size + frame->data.size > MU_MAPPER_OUTPUT_SIZE_MAX) {
+        task->end = MU_MAPPER_OVERSIZED;
+        slot_disconnect(slot);
+        return;
+    }
+    (void)mu_mapper_check_spool(
+        mapper, mu_spool_append(&mapper->outputs,
+                                frame->type == MU_TASK_STDOUT ? &task->output : &task->errors,
+                                frame->data));
+}
+
+static void
+exit_receive(struct mu_mapper_slot *slot, const struct mu_task_frame *frame)
+{
+    const bool is_task = slot->state == MU_MAPPER_SLOT_BUSY;
+
+    if (is_task) {
+        struct mu_mapper_task *task = mu_mapper_get_task(slot->mapper, slot->task);
+
+        task->end = frame->number == MU_TASK_TIMED_OUT ? MU_MAPPER_LATE : MU_MAPPER_EXITED;
+        task->status = (int)(frame->value & 0xff);
+        task_finish(slot, frame->number == MU_TASK_NOT_STARTED ? MU_DISPATCH_NOT_STARTED
+                          : task->status != 0                  ? MU_DISPATCH_FAILED
+                                                               : MU_DISPATCH_SUCCEEDED);
+    } else {
+        slot->files_count++;
+        slot->state = MU_MAPPER_SLOT_IDLE;
+    }
+    idle_slot_serve(slot, is_task);
+}
+
+static void
+on_received(void *user, struct mu_span message)
+{
+    struct mu_mapper_slot *slot = user;
+    const bool is_working =
+        slot->state == MU_MAPPER_SLOT_BUSY || slot->state == MU_MAPPER_SLOT_COPYING;
+    struct mu_task_frame frame = {.type = MU_TASK_FRAME_TYPES_COUNT};
+
+    (void)mu_task_frame_decode(message, &frame);
+    if (frame.type == MU_TASK_HELLO && slot->run == 0) {
+        slot->run = frame.number;
+        mu_loop_timer_arm(&slot->mapper->poll_timer, mu_clock_now());
+    } else if (frame.type == MU_TASK_READ && is_working) {
+        data_send(slot);
+    } else if (frame.type == MU_TASK_EXIT && is_working) {
+        exit_receive(slot, &frame);
+    } else if ((frame.type == MU_TASK_STDOUT || frame.type == MU_TASK_STDERR) &&
+               slot->state == MU_MAPPER_SLOT_BUSY) {
+        output_receive(slot, &frame);
+    } else {
+        slot_disconnect(slot);
+    }
+}
+
+static void
+on_opened(void *user)
+{
+    ((struct mu_mapper_slot *)user)->started_ms = mu_clock_now().ms;
+}
+
+static void
+on_failed(void *user, enum mu_tls_fault fault, int error)
+{
+    (void)fault;
+    (void)error;
+    slot_disconnect(user);
+}
+
+static enum mu_tls_fault
+key_find(void *user, const char *identity, struct mu_tls_key *ret_key)
+{
+    *ret_key = ((const struct mu_mapper_slot *)user)->mapper->key;
+    return strcmp(identity, MU_TASK_IDENTITY) == 0 ? MU_TLS_FAULT_NONE : MU_TLS_FAULT_OTHER_NAME;
+}
+
+void
+mu_mapper_accept_slot(void *user, int fd, int events)
+{
+    static const struct mu_tls_stream_handler handler = {.message_size_max = MU_TASK_FRAME_SIZE,
+                                                         .queue_size_max =
+                                                             (size_t)4 * MU_TASK_FRAME_SIZE,
+                                                         .open_ms = OPEN_MS,
+                                                         .stall_ms = STALL_MS,
+                                                         .find_key = key_find,
+                                                         .opened = on_opened,
+                                                         .received = on_received,
+                                                         .failed = on_failed};
+    struct mu_mapper *mapper = user;
+    struct mu_mapper_slot *slot = calloc(1, sizeof(*slot));
+    const int connection = slot ? accept4(fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK) : -1;
+
+    (void)events;
+    if (connection >= 0) {
+        *slot = (struct mu_mapper_slot){.next = mapper->slots, .mapper = mapper};
+        slot->stream = mu_tls_stream_new(&(struct mu_tls_stream_config){
+            .loop = mapper->loop, .handler = &handler, .user = slot, .fd = connection});
+    }
+    if (slot && slot->stream) {
+        mapper->slots = slot;
+    } else {
+        free(slot);
+    }
+}
+
+static uint32_t
+node_number(struct mu_mapper *mapper, const char *name)
+{
+    uint32_t number = mu_index_find(&mapper->node_numbers, name);
+
+    if (number == MU_INDEX_NONE) {
+        /* Only nodes that come and go could exceed the limit; they then share a tally. */
+        number = mapper->nodes_count++ % MU_NODES_COUNT_MAX;
+        mapper->node_names[number] = mu_arena_strdup(&mapper->arena, name);
+        (void)mu_index_add(&mapper->node_numbers, mapper->node_names[number], number);
+    }
+    return number;
+}
+
+static void
+ended_slot_remove(struct mu_mapper_slot *slot)
+{
+    if (slot->state == MU_MAPPER_SLOT_BUSY) {
+        struct mu_mapper_task *task = mu_mapper_get_task(slot->mapper, slot->task);
+        const bool is_oversized = task->end == MU_MAPPER_OVERSIZED;
+
+        task->end = is_oversized ? MU_MAPPER_OVERSIZED : MU_MAPPER_LOST;
+        task->status = MU_JOB_STATUS_NO_OUTCOME;
+        task_finish(slot, is_oversized ? MU_DISPATCH_ABORTED : MU_DISPATCH_LOST);
+    }
+    slot_free(slot);
+}
+
+void
+mu_mapper_update_slots(struct mu_mapper *mapper, const json_t *runs)
+{
+    struct mu_arena scratch;
+    struct mu_map nodes; /* By run, counted from 1. */
+    struct mu_mapper_slot *next;
+
+    mu_arena_init(&scratch, SCRATCH_SIZE_MAX);
+    mu_map_init(&nodes, &scratch);
+    for (uint32_t i = 0; i < MU_NODES_COUNT_MAX; i++) {
+        mapper->dispatch.nodes[i].has_slots = false;
+    }
+    for (size_t i = 0; i < json_array_size(runs); i++) {
+        const json_t *run = json_array_get(runs, i);
+        const char *name = mu_field_text(run, "node");
+        const uint32_t node = node_number(mapper, name ? name : "a removed node");
+
+        mapper->dispatch.nodes[node].has_slots = true;
+        *mu_map_at(&nodes, (uint64_t)mu_field_number(run, "run")) = node + 1;
+    }
+    for (struct mu_mapper_slot *slot = mapper->slots; slot; slot = next) {
+        const uint32_t node = mu_map_find(&nodes, slot->run);
+
+        next = slot->next;
+        /* A new slot can be ahead of this node's table. */
+        if (slot->state == MU_MAPPER_SLOT_NEW && node > 0) {
+            slot->node = node - 1;
+            slot->state = MU_MAPPER_SLOT_IDLE;
+        } else if (slot->state != MU_MAPPER_SLOT_NEW && node == 0) {
+            ended_slot_remove(slot);
+        }
+    }
+    mu_arena_done(&scratch);
+}

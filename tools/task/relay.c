@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "tools/task/relay.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/errbuf.h"
+#include "base/text.h"
+#include "job/job.h"
+#include "sys/clock.h"
+#include "sys/spawn.h"
+
+enum {
+    PATIENCE_MS = 10000, /* From SIGTERM to SIGKILL. */
+    EXIT_NOT_RUN = 126,
+    EXIT_NOT_FOUND = 127,
+};
+
+/* The first three are the pipes to the descriptors with these numbers. */
+enum { INPUT, OUTPUT, ERRORS, PROCESS, CHANNEL, FDS_COUNT };
+
+struct command {
+    const struct mu_task_relay *relay;
+    struct pollfd fds[FDS_COUNT];
+    pid_t pid;
+    struct mu_span input; /* What the pipe has not taken yet. */
+    int64_t deadline_ms;
+    bool is_late;
+};
+
+int
+mu_task_relay_exit_status(int result)
+{
+    if (result < 0) {
+        return result == -ENOENT ? EXIT_NOT_FOUND : EXIT_NOT_RUN;
+    }
+    return WIFEXITED(result) ? WEXITSTATUS(result) : MU_JOB_STATUS_SIGNAL + WTERMSIG(result);
+}
+
+static void
+descriptor_close(struct command *command, int index)
+{
+    if (command->fds[index].fd >= 0) {
+        (void)close(command->fds[index].fd);
+        command->fds[index].fd = -1;
+    }
+}
+
+static pid_t
+command_start(struct command *command)
+{
+    int theirs[] = {MU_SPAWN_NULL, MU_SPAWN_NULL, MU_SPAWN_NULL};
+    pid_t pid = 0;
+
+    for (int i = command->relay->has_input ? INPUT : OUTPUT; pid == 0 && i <= ERRORS; i++) {
+        int ends[2];
+
+        if (pipe2(ends, O_CLOEXEC) < 0) {
+            pid = -errno;
+            break;
+        }
+        theirs[i] = ends[i != INPUT];
+        command->fds[i].fd = ends[i == INPUT];
+    }
+    if (pid == 0) {
+        pid = mu_spawn_start(&(struct mu_spawn){.argv = command->relay->argv,
+                                                .options = {.resets_signals = true,
+                                                            .group = MU_SPAWN_NEW_GROUP,
+                                                            .stdin_fd = theirs[INPUT],
+                                                            .stdout_fd = theirs[OUTPUT],
+                                                            .stderr_fd = theirs[ERRORS]}},
+                             &command->fds[PROCESS].fd);
+    }
+    for (int i = INPUT; i <= ERRORS; i++) {
+        if (theirs[i] >= 0) {
+            (void)close(theirs[i]);
+        }
+    }
+    return pid;
+}
+
+static bool
+input_request(const struct command *command)
+{
+    return mu_task_channel_send(command->relay->channel,
+                                &(struct mu_task_frame){.type = MU_TASK_READ});
+}
+
+static bool
+input_write(struct command *command)
+{
+    const ssize_t count = write(command->fds[INPUT].fd, command->input.data, command->input.size);
+
+    if (count < 0 && errno != EAGAIN) {
+        command->input.size = 0;
+        descriptor_close(command, INPUT); /* The command reads no more. */
+        return true;
+    }
+    command->input.data += count > 0 ? count : 0;
+    command->input.size -= count > 0 ? (size_t)count : 0;
+    return command->input.size > 0 || input_request(command);
+}
+
+/* The data stays in the channel, because no other frame arrives before the next READ. */
+static bool
+input_receive(struct command *command)
+{
+    struct mu_task_frame frame;
+
+    if (!mu_task_channel_receive(command->relay->channel, &frame) || frame.type != MU_TASK_DATA ||
+        command->input.size > 0) {
+        return false;
+    }
+    if (frame.data.size == 0) {
+        descriptor_close(command, INPUT);
+    } else if (command->fds[INPUT].fd >= 0) {
+        command->input = frame.data;
+    }
+    return true;
+}
+
+static bool
+output_forward(struct command *command, int index)
+{
+    static unsigned char data[MU_TASK_DATA_SIZE];
+    const ssize_t count = read(command->fds[index].fd, data, sizeof(data));
+
+    if (count <= 0) {
+        descriptor_close(command, index);
+        return true;
+    }
+    return mu_task_channel_send(
+        command->relay->channel,
+        &(struct mu_task_frame){.type = index == OUTPUT ? MU_TASK_STDOUT : MU_TASK_STDERR,
+                                .data = {data, (size_t)count}});
+}
+
+static void
+limit_enforce(struct command *command)
+{
+    (void)kill(-command->pid, command->is_late ? SIGKILL : SIGTERM);
+    command->deadline_ms = mu_clock_now().ms + PATIENCE_MS;
+    if (command->is_late) { /* A process outside of the group can hold them. */
+        descriptor_close(command, OUTPUT);
+        descriptor_close(command, ERRORS);
+    }
+    command->is_late = true;
+}
+
+/* Returns false if the connection has ended. */
+static bool
+events_handle(struct command *command)
+{
+    struct pollfd *fds = command->fds;
+    const int64_t left_ms = command->deadline_ms - mu_clock_now().ms;
+    bool is_open = true;
+
+    if (left_ms <= 0) {
+        limit_enforce(command);
+        return true;
+    }
+    if (mu_task_channel_has_frame(command->relay->channel)) {
+        return input_receive(command);
+    }
+    fds[INPUT].events = command->input.size > 0 ? POLLOUT : 0;
+    if (poll(fds, FDS_COUNT, left_ms < INT32_MAX ? (int)left_ms : INT32_MAX) <= 0) {
+        return true;
+    }
+    if (fds[INPUT].revents && command->input.size > 0) {
+        is_open = input_write(command);
+    } else if (fds[INPUT].revents) {
+        descriptor_close(command, INPUT);
+    }
+    for (int i = OUTPUT; is_open && i <= ERRORS; i++) {
+        is_open = !fds[i].revents || output_forward(command, i);
+    }
+    if (fds[PROCESS].revents) {
+        descriptor_close(command, PROCESS);
+    }
+    return is_open && (!fds[CHANNEL].revents || input_receive(command));
+}
+
+static bool
+launch_error_send(const struct mu_task_relay *relay, int error)
+{
+    const char *node = getenv("MUSTER_JOB_NODE");
+    char text[MU_ERRBUF_SIZE];
+
+    (void)mu_text_format(text, sizeof(text), "%.256s: %.80s on %.128s\n", relay->argv[0],
+                         error == -ENOENT ? "command not found" : strerror(-error),
+                         node ? node : "this node");
+    return mu_task_channel_send(
+        relay->channel, &(struct mu_task_frame){.type = MU_TASK_STDERR,
+                                                .data = {(unsigned char *)text, strlen(text)}});
+}
+
+bool
+mu_task_relay_run(const struct mu_task_relay *relay)
+{
+    struct command command = {
+        .relay = relay,
+        .deadline_ms = relay->limit_ms > 0 ? mu_clock_now().ms + relay->limit_ms : INT64_MAX};
+    struct mu_task_frame end = {.type = MU_TASK_EXIT, .number = MU_TASK_EXITED};
+    bool is_open = true;
+
+    for (int i = 0; i < FDS_COUNT; i++) {
+        command.fds[i] = (struct pollfd){.fd = -1, .events = POLLIN};
+    }
+    command.fds[CHANNEL].fd = mu_task_channel_get_fd(relay->channel);
+    command.pid = command_start(&command);
+    if (command.pid < 0) {
+        end.number = MU_TASK_NOT_STARTED;
+        is_open = launch_error_send(relay, command.pid);
+    } else if (relay->has_input) {
+        (void)fcntl(command.fds[INPUT].fd, F_SETFL, O_NONBLOCK);
+        is_open = input_request(&command);
+    }
+    while (is_open && command.pid > 0 &&
+           (command.fds[PROCESS].fd >= 0 || command.fds[OUTPUT].fd >= 0 ||
+            command.fds[ERRORS].fd >= 0)) {
+        is_open = events_handle(&command);
+    }
+    /* The command is not reaped yet, so the ID of its group cannot have been reused. */
+    if (command.pid > 0 && (!is_open || relay->kills_leftovers)) {
+        (void)kill(-command.pid, SIGKILL);
+    }
+    end.value = mu_task_relay_exit_status(mu_spawn_wait(command.pid, MU_SPAWN_NO_TIMEOUT));
+    for (int i = INPUT; i <= PROCESS; i++) {
+        descriptor_close(&command, i);
+    }
+    if (command.is_late) {
+        end.number = MU_TASK_TIMED_OUT;
+        end.value = MU_JOB_STATUS_LATE;
+    }
+    return is_open && mu_task_channel_send(relay->channel, &end);
+}
