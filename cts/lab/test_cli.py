@@ -235,6 +235,11 @@ class Cli(LabTest):
         self.assertEqual(done.returncode, 1)
         self.assertIn('did you mean "a"?', done.stderr)
 
+    def test_message_that_is_not_utf8_is_kept(self):
+        self.lab.shell("node1", r"""muster -m "$(printf 'B\374ro moved')" """
+                       "configure property cluster-delay=62s")
+        self.assertIn("B?ro moved", self.good("revisions"))
+
     def test_report_holds_what_helps_and_no_secret(self):
         planted = "sesame-Open-1"
         self.good("configure", "primitive", "a", DUMMY, "params",

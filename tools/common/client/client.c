@@ -210,7 +210,14 @@ mu_client_sign(const struct mu_tool *tool, json_t *request)
 
     (void)json_object_set_new(request, "program", json_string(tool->program));
     if (message) {
-        (void)json_object_set_new(request, "message", json_string(message));
+        json_t *text = json_string(message);
+        struct mu_arena arena;
+
+        /* JSON holds only UTF-8: other bytes are replaced, so that the rest is kept. */
+        mu_arena_init(&arena, ((size_t)1 << 20) + 32 * strlen(message));
+        text = text ? text : json_string(mu_text_clean(&arena, message, MU_TEXT_LINES));
+        (void)json_object_set_new(request, "message", text);
+        mu_arena_done(&arena);
     }
 }
 
