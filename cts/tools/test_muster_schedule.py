@@ -89,6 +89,8 @@ class Values(OnFile):
 class Import(OnFile):
     def convert(self, *words, code=0):
         """Returns the parameters by schedule and the omissions, once the text has loaded."""
+        if not words[0].endswith(".timer"):
+            words = ("--environment-file", "/dev/null", *words)
         done = self.run_tool("schedule", "import", *words, "--format", "json")
         self.assertEqual(done.returncode, code, done.stderr)
         answer = json.loads(done.stdout)
@@ -111,19 +113,21 @@ class Import(OnFile):
                               capture_output=True, text=True).stdout
 
     def test_crontab_of_a_user(self):
-        found, _ = self.convert("--user", "nobody", self.write("tab", "\ufeff" + "\r\n".join((
+        found, notes = self.convert("--user", "nobody", self.write("tab", "\ufeff" + "\r\n".join((
             "# m h dom mon dow", "", 'MAILTO=""', "5 4 * * sun  echo \"[$NOTE]\" # it's $HOME",
             "NOTE = \" it's $two \"  ", "CRON_TZ=Europe/Vienna", "SHELL=/bin/bash", "HOME=/tmp",
             "RANDOM_DELAY=5", "\t@daily\techo \"[$NOTE]\" 100\\%",
-            "*/5 * * * * cat%one 'a'%two\\%"))))
+            "*/5 * * * * cat%one 'a'%two\\%"))), code=4)
+        self.assertRegex(notes, r"\A\S*:6: check the times: CRON_TZ.*\n\S*:9: .*RANDOM_DELAY.*\Z")
         self.assertEqual(found["nobody-echo"], {
             "when": "5 4 * * sun", "user": "nobody", "missed": "skip",
-            "command": "echo \"[$NOTE]\" # it's $HOME"})
+            "directory": "/", "environment": "SHELL=/bin/sh PATH=/usr/bin:/bin MAILTO=''",
+            "command": "cd 2>/dev/null; echo \"[$NOTE]\" # it's $HOME"})
         second = found["nobody-echo-2"]
         self.assertEqual([second[name] for name in ("timezone", "shell", "directory",
                                                     "random_delay")],
                          ["Europe/Vienna", "/bin/bash", "/tmp", "5min"])
-        self.assertEqual(self.output(second), "[ it's $two ] 100%\n")
+        self.assertEqual(self.output(second), "[ it's $two] 100%\n")
         self.assertEqual(self.output(found["nobody-cat"]), "one 'a'\ntwo%\n")
 
     def test_whatever_is_left_out_is_named(self):
@@ -139,7 +143,7 @@ class Import(OnFile):
             self.assertRegex(omissions, f"tab:{number}: .*{part}")
 
     def test_other_dialects_are_not_misread(self):
-        found, omissions = self.convert("--user", "nobody", self.write("tab", "\n".join((
+        found, omissions = self.convert("--user", "root", self.write("tab", "\n".join((
             "0 0 1 * * * seconds", "0 0 1 * * ? quartz", "@monthly 15 cron.monthly run-parts /x",
             "0 1 * * * root /bin/x", "0 1 * * *\u00a0/bin/x y", "0 2 * * * 7z a\u00a0b",
             "0 3 * * * rootcheck a"))), code=4)
@@ -154,6 +158,50 @@ class Import(OnFile):
             self.refused("schedule", "import", self.write("other", text), code=1, holds=cause)
         done = self.run_tool("schedule", "import", self.write("tab", "*/90 * * * * root a\n"))
         self.assertIn("not every 90 minutes", done.stderr)
+
+    def test_variables_of_the_system(self):
+        system = self.write("env", 'export LANG="de_DE"\n# A=1\nPATH=/opt\nHOME=/x\nB=1\nC=a#b\n')
+        tab = self.write("tab", "B=2\n@daily root a\n")
+        found, _ = self.convert("--environment-file", system, tab)
+        self.assertEqual(found["tab-a"]["environment"],
+                         "LANG=de_DE PATH=/usr/bin:/bin B=2 C=a SHELL=/bin/sh")
+        self.refused("schedule", "import", "--environment-file", f"{system}.none", tab,
+                     holds="env.none")
+
+    def test_background_processes_are_named(self):
+        quiet = ("a && b 2>&1 <&-", "curl 'x?a&b' x\\&y", "a # b &")
+        awaited = ("a &", "a & # b", "a &>/dev/null")
+        detached = ("(a &)", "sh -c 'a &'", "/usr/bin/setsid a")
+        found, notes = self.convert("--user", "root", self.write("tab", "".join(
+            f"@daily {one}\n" for one in quiet + awaited + detached)), code=4)
+        self.assertEqual([one["command"] for one in found.values()],
+                         [*quiet, *(f"trap wait EXIT; {one}" for one in awaited), *detached])
+        self.assertEqual(["killed" in one for one in notes.splitlines()], [False] * 3 + [True] * 3)
+        self.convert("--user", "root", self.write("tab", "SHELL=/bin/bash\n@daily a &>/dev/null\n"))
+
+    def test_files_that_cron_ignores_are_named(self):
+        os.mkdir(f"{self.folder}/cron.d")
+        line = "@daily root a\n"
+        for name, text, mode, cause in (
+                ("a.dpkg-old", line, 0o644, "name"), ("b", line, 0o664, "can write"),
+                ("c", line[:-1], 0o644, "newline" if os.getuid() == 0 else "can write"),
+                ("d", "A=\n" + line, 0o644, "empty value"),
+                ("e", 'A="b" c\n' + line, 0o644, "quotes"),
+                ("f", "5/10 * * * * root a\n", 0o644, "step"),
+                ("g", f"@daily root {'a' * 999}\n", 0o644, "999 bytes")):
+            path = self.write(f"cron.d/{name}", text)
+            os.chmod(path, mode)
+            self.assertRegex(self.convert(path, code=4)[1], f"cron ignores .*{cause}")
+
+    def test_large_crontab(self):
+        """Quadratic code needs gigabytes for each of the three parts."""
+        text = ("@daily root a-3\n" + "@daily root a\n" * 20000 + "@daily root cat" + "%" * 200000
+                + "\n" + "".join(f"V{number}=1\n" for number in range(40000)) + "@daily root b\n")
+        done = self.run_tool("schedule", "import", "--format", "json", self.write("tab", text))
+        self.assertEqual(done.returncode, 4, done.stderr[-500:])
+        self.assertEqual([one["name"] for one in json.loads(done.stdout)["schedules"]],
+                         ["tab-a-3", "tab-a", "tab-a-2",
+                          *(f"tab-a-{number}" for number in range(4, 20002))])
 
     def test_the_format_is_not_guessed(self):
         path = self.write("tab", "0 1 * * * nobody report\n")

@@ -3,23 +3,35 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-#include "job/shell_words.h"
+#include "job/spec.h"
 #include "sys/nss.h"
+#include "tools/muster/schedule/crontab_command.h"
+#include "tools/muster/schedule/crontab_variables.h"
 #include "tools/muster/schedule/schedule_import.h"
 
 #define SPACES " \t"
 #define NO_BREAK_SPACE "\xc2\xa0"
 
-enum { TIME_FIELDS_COUNT = 5 };
+enum {
+    TIME_FIELDS_COUNT = 5,
+    CRON_COMMAND_LENGTH_MAX = 998, /* Of Debian's cron. */
+};
+
+static const char preface[] =
+    "# Unlike cron, a schedule mails no output (run \"muster job output\"), kills the processes\n"
+    "# that its command leaves behind, runs with the nice value 10, and sets USER.\n";
 
 struct crontab {
     struct mu_import *import;
     struct mu_arena *arena;
-    const char *user;              /* Null: each line names its user. */
-    const char *stem;              /* Of the names of its schedules. */
-    struct mu_import_entry common; /* What the variables so far amount to. */
+    const char *user; /* Null: each line names its user. */
+    const char *stem; /* Of the names of its schedules. */
+    struct mu_crontab_variables variables;
+    const char *last_user; /* Of the previous line; the name service can be slow. */
+    const char *last_home; /* Of 'last_user'; empty if the user is unknown. */
 };
 
 /* Returns the field at '*at' on the arena, and skips the spaces behind it. */
@@ -51,115 +63,6 @@ is_entry(const char *text)
     return text[0] && strchr("0123456789*@-~", text[0]);
 }
 
-static char *
-quotes_strip(char *text)
-{
-    size_t length = strlen(text);
-
-    if (length >= 2 && (text[0] == '"' || text[0] == '\'') && text[length - 1] == text[0]) {
-        text[length - 1] = '\0';
-        return text + 1;
-    }
-    return text;
-}
-
-static bool
-is_mail_variable(const char *name)
-{
-    return strcmp(name, "MAILTO") == 0 || strcmp(name, "MAILFROM") == 0 ||
-           strcmp(name, "CONTENT_TYPE") == 0 || strcmp(name, "CONTENT_TRANSFER_ENCODING") == 0;
-}
-
-static void
-variable_read(struct crontab *crontab, const struct mu_import_line *line, char *text)
-{
-    struct mu_import *import = crontab->import;
-    mu_import_pairs *params = &crontab->common.params;
-    char *equals = strchr(text, '=');
-    const char *name = text;
-    const char *value;
-
-    if (equals) {
-        *equals = '\0';
-        name = quotes_strip(mu_import_trim(text));
-    }
-    if (!equals || !name[0] || name[mu_shell_words_variable_length(name)]) {
-        mu_import_warn_omitted(import, line,
-                               "not imported: expected NAME=VALUE, or a time and a command");
-        return;
-    }
-    value = quotes_strip(mu_import_trim(equals + 1));
-    if (is_mail_variable(name)) {
-        if (value[0]) {
-            mu_import_warn_omitted(
-                import, line,
-                "%s=%s is not imported: output is kept for \"muster job output\", "
-                "and an alert can report failed jobs",
-                name, value);
-        }
-    } else if (strcmp(name, "CRON_TZ") == 0) {
-        mu_import_set_pair(import, params, "timezone", value);
-    } else if (strcmp(name, "RANDOM_DELAY") == 0) {
-        mu_import_set_pair(import, params, "random_delay",
-                           value[0] ? mu_text_make(crontab->arena, "%smin", value) : NULL);
-    } else if (strcmp(name, "LOGNAME") == 0) {
-        mu_import_warn_omitted(import, line,
-                               "LOGNAME is not imported: it is always the name of the user");
-    } else if (strcmp(name, "SHELL") == 0 || strcmp(name, "HOME") == 0) {
-        mu_import_set_pair(import, params, name[0] == 'S' ? "shell" : "directory", value);
-        mu_import_set_pair(import, &crontab->common.environment, name, value);
-    } else {
-        mu_import_set_pair(import, &crontab->common.environment, name, value);
-    }
-}
-
-/* Returns the text up to the next "%" that has no backslash. '*at' is then behind that "%",
- * or null. */
-static const char *
-split_at_percent(struct mu_arena *arena, const char **at)
-{
-    char *piece = mu_arena_strdup(arena, *at);
-    const char *text = *at;
-    size_t length = 0;
-
-    for (; *text && *text != '%'; text++) {
-        if (text[0] == '\\' && text[1] == '%') {
-            text++;
-        } else if (text[0] == '\\' && text[1]) {
-            piece[length++] = *text++;
-        }
-        piece[length++] = *text;
-    }
-    piece[length] = '\0';
-    *at = *text ? text + 1 : NULL;
-    return piece;
-}
-
-/* What follows the first "%" is the command's standard input, with "%" for a newline. */
-static const char *
-command_convert(const struct crontab *crontab, const char *text)
-{
-    const mu_import_pairs *params = &crontab->common.params;
-    const char *shell = mu_pair_find(params->items, (uint32_t)params->count, "shell");
-    const char *command = split_at_percent(crontab->arena, &text);
-    struct mu_text_buffer piped;
-
-    if (!text || !text[0]) {
-        return command;
-    }
-    mu_text_buffer_init(&piped, crontab->arena);
-    mu_text_buffer_add(&piped, "printf '%%s\\n'");
-    while (text && text[0]) {
-        mu_text_buffer_add(
-            &piped, " %s",
-            mu_shell_words_quote(crontab->arena, split_at_percent(crontab->arena, &text)));
-    }
-    mu_text_buffer_add(&piped, " | %s -c %s",
-                       mu_shell_words_quote(crontab->arena, shell && shell[0] ? shell : "/bin/sh"),
-                       mu_shell_words_quote(crontab->arena, command));
-    return piped.data;
-}
-
 static const char *
 basename_of(const char *path)
 {
@@ -184,13 +87,16 @@ schedule_name_make(const struct crontab *crontab, const char *command)
                : crontab->stem;
 }
 
-/* Returns why the entry 'text' with the command 'command' would be misread, or null. */
+/* Returns why the entry 'text' with the command 'command' cannot be imported, or null. */
 static const char *
 entry_problem_find(const struct crontab *crontab, const char *text, const char *command)
 {
     const char *space = strstr(text, NO_BREAK_SPACE);
     size_t length = strcspn(command, SPACES);
 
+    if (crontab->variables.size > MU_JOB_SPEC_SIZE_MAX) {
+        return "the variables are too large for a job; move them to a script on the nodes";
+    }
     if (space && space <= command) {
         return "it contains a no-break space; replace that by a space";
     }
@@ -207,11 +113,84 @@ entry_problem_find(const struct crontab *crontab, const char *text, const char *
     return NULL;
 }
 
+/* Whether a field of 'when' has a step behind a single value, as in "5/10". */
+static bool
+has_step_without_range(const char *when)
+{
+    bool has_range = false;
+
+    for (const char *at = when; *at; at++) {
+        if (*at == '/' && !has_range) {
+            return true;
+        }
+        has_range = *at == '*' || *at == '-' || (has_range && *at != ',' && *at != ' ');
+    }
+    return false;
+}
+
+static void
+warn_ignored_by_cron(const struct crontab *crontab, const struct mu_import_line *line,
+                     const char *cause)
+{
+    mu_import_warn_omitted(crontab->import, line,
+                           "check whether the file was in use: Debian's cron ignores a crontab %s",
+                           cause);
+}
+
+/* Whether the home directory of the lines of 'user' exists on this machine. */
+static bool
+has_home(struct crontab *crontab, const char *user)
+{
+    const char *home = mu_crontab_variables_find(&crontab->variables, "HOME");
+    struct mu_nss_user account;
+    struct stat status;
+
+    if (!home && !mu_text_equal_or_null(user, crontab->last_user)) {
+        crontab->last_user = user;
+        crontab->last_home =
+            mu_nss_find_user(user, &account) ? mu_arena_strdup(crontab->arena, account.home) : "";
+    }
+    home = home ? home : crontab->last_home;
+    return home[0] == '/' && stat(home, &status) == 0 && S_ISDIR(status.st_mode);
+}
+
+/* Sets the parameters command, shell and directory. cron runs a line although the home directory
+ * is missing, which a job refuses; the directory might still exist on the node that runs it. */
+static void
+command_set(struct crontab *crontab, const struct mu_import_line *line, const char *user,
+            const char *text, mu_import_pairs *params)
+{
+    struct mu_import *import = crontab->import;
+    const char *shell = mu_crontab_variables_find(&crontab->variables, "SHELL");
+    bool is_home_missing = !has_home(crontab, user);
+    const struct mu_crontab_command command = mu_crontab_command_convert(
+        crontab->arena, text, shell[0] ? shell : "/bin/sh", is_home_missing);
+
+    mu_import_set_pair(import, params, "command", command.text);
+    mu_import_set_pair(import, params, "shell", command.shell);
+    mu_import_set_pair(import, params, "directory",
+                       is_home_missing ? "/"
+                                       : mu_crontab_variables_find(&crontab->variables, "HOME"));
+    if (command.background == MU_CRONTAB_AWAITED) {
+        mu_import_warn_omitted(import, line,
+                               "check the command: \"&\" starts a background process, so the job "
+                               "waits for it but does not report its failure; remove the \"&\"%s",
+                               strstr(text, "&>") ? ", and write \"&>FILE\" as \">FILE 2>&1\""
+                                                  : "");
+    } else if (command.background == MU_CRONTAB_DETACHED) {
+        mu_import_warn_omitted(import, line,
+                               "check the command: it seems to leave a process in the background, "
+                               "which is killed when the command exits; run that process in the "
+                               "foreground, or as a resource");
+    }
+}
+
 static void
 entry_read(struct crontab *crontab, const struct mu_import_line *line, const char *text)
 {
     struct mu_import *import = crontab->import;
-    struct mu_import_entry entry = crontab->common;
+    struct mu_import_entry entry = {.params = crontab->variables.params,
+                                    .environment = crontab->variables.environment};
     const char *at = text[0] == '-' ? text + 1 : text;
     const char *when = time_fields_take(crontab->arena, &at);
     const char *user = crontab->user ? crontab->user : field_take(crontab->arena, &at);
@@ -231,15 +210,15 @@ entry_read(struct crontab *crontab, const struct mu_import_line *line, const cha
         mu_import_warn_omitted(import, line,
                                "the leading \"-\" is not imported: every run is recorded");
     }
-    if (strstr(at, "\\\\")) {
-        mu_import_warn_omitted(import, line,
-                               "check the command: two backslashes are kept, although "
-                               "some versions of cron reduce them to one");
+    if (has_step_without_range(when)) {
+        warn_ignored_by_cron(crontab, line, "with a step that follows neither a range nor \"*\"");
+    } else if (strlen(at) > CRON_COMMAND_LENGTH_MAX) {
+        warn_ignored_by_cron(crontab, line, "with a command of 999 bytes or more");
     }
     entry.name = schedule_name_make(crontab, at);
     mu_import_set_pair(import, &entry.params, "when", when);
     mu_import_set_pair(import, &entry.params, "user", user);
-    mu_import_set_pair(import, &entry.params, "command", command_convert(crontab, at));
+    command_set(crontab, line, user, at, &entry.params);
     mu_import_set_pair(import, &entry.params, "missed", "skip"); /* cron does not catch up. */
     mu_import_add_schedule(import, line, &entry);
 }
@@ -263,7 +242,7 @@ user_field_find(struct mu_arena *arena, const mu_import_lines *lines)
         if (at[0] && strcmp(word, "root") == 0) {
             return word;
         }
-        if (at[0] && !strchr(word, '/') && mu_nss_find_user(word, &user)) {
+        if (!found && at[0] && !strchr(word, '/') && mu_nss_find_user(word, &user)) {
             found = word;
         }
     }
@@ -334,6 +313,35 @@ non_crontab_refuse(struct mu_tool *tool, const char *path, const mu_import_lines
     return MU_TOOL_OK;
 }
 
+/* An import of all of /etc/cron.d must not silently revive a file such as "backup.dpkg-old". */
+static void
+system_file_check(const struct crontab *crontab, const char *path, const mu_import_lines *lines)
+{
+    static const char allowed[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";
+    const struct mu_import_line file = {.path = path};
+    const char *name = basename_of(path);
+    char *directory =
+        realpath(mu_text_make(crontab->arena, "%.*s.", (int)(name - path), path), NULL);
+    bool is_in_cron_d = directory && strcmp(basename_of(directory), "cron.d") == 0;
+    const struct mu_import_line *last = lines->count > 0 ? &lines->items[lines->count - 1] : NULL;
+    struct stat status;
+
+    free(directory);
+    if (!is_in_cron_d || strcmp(path, "-") == 0 || !last || stat(path, &status) < 0) {
+        return;
+    }
+    if (name[strspn(name, allowed)]) {
+        warn_ignored_by_cron(
+            crontab, &file,
+            "whose name has other characters than letters, digits, \"_\" and \"-\"");
+    } else if (status.st_uid != 0 || (status.st_mode & (S_IWGRP | S_IWOTH))) {
+        warn_ignored_by_cron(crontab, &file, "that a user other than root can write");
+    } else if (last->is_unterminated && is_entry(last->text + strspn(last->text, SPACES))) {
+        warn_ignored_by_cron(crontab, last, "whose last line has no newline");
+    }
+}
+
 int
 mu_import_crontab(struct mu_import *import, const char *path)
 {
@@ -343,6 +351,14 @@ mu_import_crontab(struct mu_import *import, const char *path)
 
     code = code ? code : non_crontab_refuse(import->tool, path, &lines);
     code = code ? code : owner_find(&crontab, path, &lines);
+    if (!code && !import->has_crontab) {
+        mu_text_buffer_add(&import->text, "%s", preface);
+        import->has_crontab = true;
+    }
+    code = code ? code : mu_crontab_variables_init(&crontab.variables, import);
+    if (!code) {
+        system_file_check(&crontab, path, &lines);
+    }
     crontab.stem = crontab.user ? crontab.user : strcmp(path, "-") ? basename_of(path) : "cron";
     for (size_t i = 0; !code && i < lines.count; i++) {
         char *text = lines.items[i].text + strspn(lines.items[i].text, SPACES);
@@ -350,7 +366,7 @@ mu_import_crontab(struct mu_import *import, const char *path)
         if (is_entry(text)) {
             entry_read(&crontab, &lines.items[i], text);
         } else if (text[0] && text[0] != '#') {
-            variable_read(&crontab, &lines.items[i], text);
+            mu_crontab_variables_read(&crontab.variables, &lines.items[i], text);
         }
     }
     return code;

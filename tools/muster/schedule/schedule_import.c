@@ -47,11 +47,12 @@ mu_import_read_lines(struct mu_import *import, const char *path, mu_import_lines
     }
     while (*text) {
         size_t length = strcspn(text, "\n");
-        char *next = text + length + (text[length] ? 1 : 0);
+        bool is_unterminated = !text[length];
+        char *next = text + length + (is_unterminated ? 0 : 1);
 
         text[length > 0 && text[length - 1] == '\r' ? length - 1 : length] = '\0';
-        *mu_vec_add(&tool->arena, lines) =
-            (struct mu_import_line){.path = path, .number = number++, .text = text};
+        *mu_vec_add(&tool->arena, lines) = (struct mu_import_line){
+            .path = path, .number = number++, .text = text, .is_unterminated = is_unterminated};
         text = next;
     }
     return MU_TOOL_OK;
@@ -127,9 +128,11 @@ id_make(struct mu_import *import, const char *name)
             *at = '-';
         }
     }
-    for (unsigned number = 2; !mu_index_add(&import->names, id, 0); number++) {
-        id = mu_text_make(arena, "%s-%u", stem, number);
+    while (!mu_index_add(&import->names, id, (uint32_t)import->suffixes.count)) {
+        id = mu_text_make(arena, "%s-%u", stem,
+                          ++import->suffixes.items[mu_index_find(&import->names, stem)]);
     }
+    *mu_vec_add(arena, &import->suffixes) = 1;
     return id;
 }
 
@@ -321,6 +324,10 @@ mu_muster_schedule_import(struct mu_tool *tool, int argc, char **argv)
     mu_text_buffer_add(&import.text, "%s", preface);
     for (int i = 0; !code && i < argc; i++) {
         code = file_import(&import, argv[i]);
+    }
+    if (!code && !import.has_crontab && mu_arguments_has(tool, "--environment-file")) {
+        code = mu_tool_usage(tool, "--environment-file applies only to crontabs; for a timer, set "
+                                   "EnvironmentFile= in its service");
     }
     if (!code && json_array_size(import.schedules) == 0) {
         code = mu_tool_fail(tool, "no schedule was found that can be imported");

@@ -15,8 +15,9 @@
 /* A line of a file. */
 struct mu_import_line {
     const char *path;
-    unsigned number; /* 0: the whole file. */
-    char *text;      /* Without its line ending. */
+    unsigned number;      /* 0: the whole file. */
+    char *text;           /* Without its line ending. */
+    bool is_unterminated; /* No newline follows it. */
 };
 
 typedef MU_VEC(struct mu_import_line) mu_import_lines;
@@ -26,8 +27,10 @@ struct mu_import {
     struct mu_tool *tool;
     const char *user; /* From --user, or null. */
     bool is_system;   /* From --system. */
+    bool has_crontab; /* A crontab has been read. */
     struct mu_text_buffer text;
-    struct mu_index names; /* That are taken. */
+    struct mu_index names;     /* That are taken; each has a position in 'suffixes'. */
+    MU_VEC(unsigned) suffixes; /* The highest number that was appended to each name. */
     json_t *schedules;
     json_t *omissions;
 };
