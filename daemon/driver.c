@@ -548,6 +548,8 @@ api_job_output(void *context, uint64_t client, const struct mu_node_query *query
     const struct mu_job_fetch fetch = {client, driver->next_request, *query,
                                        strcmp(query->node, own_name(driver)) == 0};
 
+    /* The output of an array takes a request for each task. */
+    mu_ipc_discount_request(driver->ipc, client);
     return mu_job_transfers_fetch_chunk(driver->transfers, &fetch)
                ? driver->next_request++
                : node_query_send(driver, client, query);

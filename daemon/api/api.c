@@ -62,6 +62,7 @@ mu_api_free(struct mu_api *api)
     json_decref(api->alert_test.results);
     mu_api_worker_free(api->workers);
     mu_api_cache_done(api);
+    mu_api_job_cache_done(&api->job_cache);
     mu_arena_done(&api->arena);
     mu_arena_done(&api->scratch);
     mu_arena_done(&api->loads_arena);

@@ -122,6 +122,7 @@ mu_api_job_found(struct mu_api *api, struct mu_job_search *search)
         mu_api_access_find_credentials(api->access, search->client);
 
     if (who) {
+        mu_api_job_cache_add(&api->job_cache, search);
         api->job_search = search;
         mu_api_request(api, search->client, who, search->request, strlen(search->request));
         api->job_search = NULL;
@@ -188,7 +189,9 @@ mu_api_job_find(struct mu_api *api, const struct mu_api_call *call, struct mu_ap
     }
     found->job = job;
     query->submitted_ms = job ? job->submitted_ms : 0;
-    if (!job || (found->needs_runs && !mu_job_results_are_in_table(&state->jobs, job, query))) {
+    if ((!job || (found->needs_runs && !mu_job_results_are_in_table(&state->jobs, job, query))) &&
+        !(found->run != 0 &&
+          mu_api_job_cache_find(&api->job_cache, query, found->run, &api->scratch, &found->list))) {
         const struct mu_job_search *search = mu_api_job_search_archives(api, call, query);
 
         if (!search) {

@@ -16,7 +16,8 @@
 struct mu_api_job {
     struct mu_job_results_query query; /* Set by the caller, except for 'submitted_ms'. */
     bool needs_runs;                   /* Set by the caller: all finished runs are wanted. */
-    const struct mu_job *job;          /* Null if the table has dropped it. */
+    uint64_t run;             /* Set by the caller: only this run of one task is wanted; or 0. */
+    const struct mu_job *job; /* Null if the table has dropped it. */
     struct mu_job_results_list list;
     struct mu_job_results *results; /* In 'list', after mu_job_results_filter_runs(). */
     const char *outcome;            /* As mu_job_outcome_name(). */

@@ -293,6 +293,7 @@ mu_api_job_output(struct mu_api *api, const struct mu_api_call *call)
         state ? run_find_in_table(&state->jobs, &found.query, run) : (struct source){0};
 
     found.needs_runs = source.run == 0;
+    found.run = run;
     if (!mu_api_job_find(api, call, &found)) {
         return;
     }

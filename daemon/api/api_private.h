@@ -17,6 +17,7 @@
 #include "api/authorize.h"
 #include "base/arena.h"
 #include "daemon/api/api.h"
+#include "daemon/api/api_job_cache.h"
 #include "daemon/api/api_worker.h"
 #include "node/core.h"
 #include "show/counts.h"
@@ -117,6 +118,7 @@ struct mu_api {
     struct mu_api_job_waiter job_waiters[MU_API_JOB_WAITERS_COUNT];
     bool is_waking; /* Their requests are being handled again, all in one turn of the loop. */
     struct mu_job_search *job_search; /* For the request that is being handled again. */
+    struct mu_api_job_cache job_cache;
     uint64_t *subscribers; /* Clients that get events; on the heap. */
     uint32_t subscribers_count;
     uint32_t subscribers_capacity;

@@ -245,6 +245,16 @@ mu_ipc_send_mapped(struct mu_ipc *ipc, uint64_t client_id, enum mu_frame_kind ki
 }
 
 void
+mu_ipc_discount_request(struct mu_ipc *ipc, uint64_t id)
+{
+    struct client *client = client_find(ipc, id);
+
+    if (client && client->is_answer_due) {
+        client->tokens_milli += 900;
+    }
+}
+
+void
 mu_ipc_disconnect(struct mu_ipc *ipc, uint64_t client_id, const char *cause)
 {
     struct client *client = client_find(ipc, client_id);

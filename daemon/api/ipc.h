@@ -61,6 +61,10 @@ void mu_ipc_send(struct mu_ipc *ipc, uint64_t client, enum mu_frame_kind kind,
 void mu_ipc_send_mapped(struct mu_ipc *ipc, uint64_t client, enum mu_frame_kind kind,
                         struct mu_mapping_text text);
 
+/* Counts the pending request of 'client' as a tenth against its rate limit. Call it at most once
+ * for a request. An unknown client is ignored. */
+void mu_ipc_discount_request(struct mu_ipc *ipc, uint64_t client);
+
 /* Drops 'client' with 'cause', a constant. An unknown client is ignored. */
 void mu_ipc_disconnect(struct mu_ipc *ipc, uint64_t client, const char *cause);
 
