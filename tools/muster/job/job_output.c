@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* "muster job output": prints, or follows, the output of one task. */
+#include "tools/muster/job/job_output.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -10,9 +11,11 @@
 
 #include "base/text.h"
 #include "job/spec.h"
+#include "tools/common/cli/arguments.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/muster/commands.h"
+#include "tools/muster/job/job_output_all.h"
 #include "tools/muster/job/job_query.h"
 #include "tools/muster/job/job_wait.h"
 
@@ -42,9 +45,8 @@ hex_digit_value(char one)
     return one >= 'a' ? one - 'a' + 10 : one - '0';
 }
 
-/* Files and pipes get the bytes unchanged; a terminal gets no control characters. */
-static void
-write_bytes(const struct mu_tool *tool, const char *digits)
+void
+mu_job_output_write(const struct mu_tool *tool, const char *digits)
 {
     size_t size = digits ? strlen(digits) / 2 : 0;
     struct mu_arena arena;
@@ -81,7 +83,7 @@ emit_output(struct reader *reader, const char *digits)
     if (reader->tool->is_json && !reader->tool->is_following) {
         mu_text_buffer_append(&reader->collected, digits, strlen(digits));
     } else {
-        write_bytes(reader->tool, digits);
+        mu_job_output_write(reader->tool, digits);
     }
     reader->has_new_output = true;
 }
@@ -251,9 +253,8 @@ run_output_print(struct reader *reader)
     return code;
 }
 
-/* Returns false if the program that reads our output has exited. */
-static bool
-sleep_unless_stdout_closed(int64_t span_ms)
+bool
+mu_job_output_sleep(int64_t span_ms)
 {
     struct pollfd output = {.fd = STDOUT_FILENO};
 
@@ -298,7 +299,7 @@ follow(struct reader *reader)
         pause_ms = reader->has_new_output ? PAUSE_FIRST_MS : 2 * pause_ms;
         pause_ms = pause_ms < PAUSE_LAST_MS ? pause_ms : PAUSE_LAST_MS;
         reader->has_new_output = false;
-        if (!sleep_unless_stdout_closed(pause_ms)) {
+        if (!mu_job_output_sleep(pause_ms)) {
             break;
         }
         code = job_fetch(reader);
@@ -342,7 +343,7 @@ hints_print(const struct reader *reader)
     } else if (tasks > 1 && reader->task.index < 0) {
         mu_tool_warn(reader->tool,
                      "job %s has %lld tasks, and this is the output of the first; for another, "
-                     "specify %s.TASK",
+                     "specify %s.TASK, or --all for every task",
                      task_name(reader), tasks, task_name(reader));
     }
 }
@@ -369,7 +370,7 @@ task_output_print(struct reader *reader)
     }
     code = run_output_print(reader);
     if (!code && tool->is_json) {
-        write_bytes(tool, reader->collected.data);
+        mu_job_output_write(tool, reader->collected.data);
     }
     return code;
 }
@@ -381,6 +382,9 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
     struct reader reader = {.tool = tool, .wait_limit.until_ms = mu_tool_now_ms() + ready_ms};
     int code = mu_job_query_parse_argument(tool, argc, argv, &reader.task);
 
+    if (!code && mu_arguments_has(tool, "--all")) {
+        return mu_job_output_all_print(tool, &reader.task);
+    }
     mu_text_buffer_init(&reader.collected, &tool->arena);
     code = code ? code : task_output_print(&reader);
     json_decref(reader.job);
