@@ -220,6 +220,21 @@ chain in {{ type filter hook input priority 0; tcp dport {PORT} drop; }}
         self.assertIn("use --limit", warnings("--timeout", "60"))
         self.assertRegex(warnings("--at", "90", "--env", "DN=CN=a,OU=b"), r"\A--at 90 means .*\n\Z")
 
+    def test_unread_input_is_warned_of(self) -> None:
+        submit = "muster job submit --dry-run 2>&1 >/dev/null"
+        self.lab.write("node1", "/run/input", "true\ntrue\n")
+        # The writer has finished before the command starts.
+        piped = "rm -f /run/p; { cat /run/input; touch /run/p; } | "\
+            "{ until test -e /run/p; do sleep 0.01; done; %s; }"
+        for form in ("{ %s; } </run/input", piped):
+            self.assertRegex(self.lab.shell("node1", form % f"{submit} -- true && cat"),
+                             r"\A.*job map --pipe.*--script -.*\ntrue\ntrue\n\Z")
+            for script in ("-", "/dev/stdin"):
+                self.assertEqual(self.lab.shell("node1", form % f"{submit} --script {script}"), "")
+        self.assertEqual(self.lab.shell(
+            "node1", f"{{ read a; {submit} -- true; }} </run/input; "
+            f"mkfifo /run/idle; {submit} -- true <>/run/idle"), "")
+
     def test_wait_is_notified_and_survives_a_restart(self) -> None:
         number = self.submit("until test -e /run/go; do sleep 0.1; done; echo done; exit 7")
         waiter = self.start("job", "wait", number)

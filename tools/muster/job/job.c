@@ -12,6 +12,7 @@
 #include "tools/muster/commands.h"
 #include "tools/muster/job/job_names.h"
 #include "tools/muster/job/job_options.h"
+#include "tools/muster/job/job_paths.h"
 #include "tools/muster/job/job_preview.h"
 #include "tools/muster/job/job_query.h"
 
@@ -42,6 +43,7 @@ mu_muster_job_submit(struct mu_tool *tool, int argc, char **argv)
     }
     if (!code) {
         mu_job_names_warn_unknown(tool, job);
+        mu_job_paths_warn_unread_input(tool);
     }
     if (code || tool->is_dry_run) {
         return code;

@@ -5,12 +5,15 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "api/job_request.h"
 #include "base/text.h"
 #include "job/spec.h"
 #include "sys/nss.h"
+#include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
 
 static void
@@ -198,4 +201,40 @@ mu_job_paths_read_options(struct mu_tool *tool, const struct mu_job_paths *paths
         suspicious_command_warn(tool, paths);
     }
     return code;
+}
+
+/* A file that is partly read belongs to the caller, such as a "while read" loop. */
+static bool
+has_unread_input(const struct stat *input)
+{
+    int size = 0;
+
+    if (S_ISFIFO(input->st_mode)) {
+        return ioctl(STDIN_FILENO, FIONREAD, &size) == 0 && size > 0;
+    }
+    return S_ISREG(input->st_mode) && input->st_size > 0 && lseek(STDIN_FILENO, 0, SEEK_CUR) == 0;
+}
+
+static bool
+is_script_input(const char *path, const struct stat *input)
+{
+    struct stat script;
+
+    return path &&
+           (strcmp(path, "-") == 0 || (stat(path, &script) == 0 && script.st_dev == input->st_dev &&
+                                       script.st_ino == input->st_ino));
+}
+
+void
+mu_job_paths_warn_unread_input(const struct mu_tool *tool)
+{
+    struct stat input;
+
+    /* In a session, standard input can hold the next commands. */
+    if (!tool->session && fstat(STDIN_FILENO, &input) == 0 && has_unread_input(&input) &&
+        !is_script_input(mu_arguments_text(tool, "--script"), &input)) {
+        mu_tool_warn(tool, "the job does not get the data on standard input; to distribute data to "
+                           "tasks, use \"muster job map --pipe\"; to submit a script, use "
+                           "\"--script -\"");
+    }
 }

@@ -24,4 +24,8 @@ struct mu_job_paths {
 MU_NODISCARD int mu_job_paths_read_options(struct mu_tool *tool, const struct mu_job_paths *paths,
                                            json_t *job);
 
+/* Warns if data is waiting on standard input, which no job gets. It neither blocks nor reads, so
+ * call it late: the writer of a pipe might be slower than this process. */
+void mu_job_paths_warn_unread_input(const struct mu_tool *tool);
+
 #endif /* MU_TOOLS_MUSTER_JOB_PATHS_H */
