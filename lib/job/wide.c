@@ -27,7 +27,8 @@ mu_job_wide_grant_apply(const struct mu_job_work *work, uint64_t epoch)
 }
 
 /* The end with the highest rank decides the attempt. The command fails when it loses one of its
- * nodes, usually before the cause is known, so every cause outranks its failure. */
+ * nodes, usually before the cause is known, so every cause outranks its failure. Its success is
+ * final, unless a cause was recorded earlier: the command might have ignored the loss of a node. */
 enum rank {
     RANK_HELPER_DONE,
     RANK_SUCCESS,
@@ -78,7 +79,8 @@ mu_job_wide_run_finish(const struct mu_job_work *work, struct mu_job *job, struc
     enum mu_job_outcome outcome = MU_JOB_OUTCOME_CANCELLED;
     struct mu_job_end decisive;
 
-    if (!job->decisive_end || end_rank(end) > end_rank(job->decisive_end)) {
+    if (!job->decisive_end || (end_rank(job->decisive_end) != RANK_SUCCESS &&
+                               end_rank(end) > end_rank(job->decisive_end))) {
         job->decisive_end = mu_arena_copy(work->arena, end, sizeof(*end));
         if (end_rank(end) >= RANK_STOPPED) {
             other_runs_stop(work->jobs, job);
