@@ -321,6 +321,19 @@ START_TEST(cancellation_while_draining_is_final)
 }
 END_TEST
 
+START_TEST(retry_is_refused_while_a_cancelled_wide_job_drains)
+{
+    const uint64_t id = start(job_make(MU_JOB_KIND_WIDE, 2));
+
+    finish(2, MU_JOB_LOST, 0);
+    ck_assert_int_eq(control(id, MU_JOB_CANCEL), 0);
+    ck_assert_int_eq(control(id, MU_JOB_RETRY), -EPROTO);
+    finish(1, MU_JOB_STOPPED, 0);
+    ck_assert_int_eq(control(id, MU_JOB_RETRY), 0);
+    ck_assert_uint_eq(world_pick(), 1);
+}
+END_TEST
+
 START_TEST(first_exit_of_a_slot_decides_a_map)
 {
     const uint64_t id = start(job_make(MU_JOB_KIND_MAP, 5));
@@ -886,6 +899,7 @@ table_tests_add(TCase *tcase)
     tcase_add_loop_test(tcase, refused_wide_job_moves_until_too_few_nodes_remain, 0, 2);
     tcase_add_test(tcase, wide_job_is_retried_after_its_delay);
     tcase_add_test(tcase, cancellation_while_draining_is_final);
+    tcase_add_test(tcase, retry_is_refused_while_a_cancelled_wide_job_drains);
     tcase_add_loop_test(tcase, first_exit_of_a_slot_decides_a_map, 0, 2);
     tcase_add_test(tcase, contradictory_submissions_are_refused);
     tcase_add_loop_test(tcase, downgrade_cancels_jobs_with_extensions, 0, MU_JOB_KINDS_COUNT);

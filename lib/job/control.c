@@ -132,6 +132,12 @@ retry_check(const struct mu_job_work *work, const struct mu_job *job, uint32_t r
         return mu_job_refuse(work, -EALREADY, "job %" PRIu64 " has no failed tasks%s", job->id,
                              work->entry->spans_count > 0 ? " among the selected ones" : "");
     }
+    if (job->kind == MU_JOB_KIND_WIDE && job->running > 0) {
+        return mu_job_refuse(work, -EPROTO,
+                             "cannot retry job %" PRIu64 ": its processes have not ended on all "
+                             "nodes; run \"muster job wait %" PRIu64 "\" first",
+                             job->id, job->id);
+    }
     if (job->is_once) {
         return mu_job_refuse(work, -EPROTO,
                              "cannot retry job %" PRIu64 ": it was submitted to run at most "
