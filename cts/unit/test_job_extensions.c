@@ -508,6 +508,38 @@ START_TEST(wide_job_behind_an_endless_task_releases_the_nodes)
 }
 END_TEST
 
+START_TEST(wide_job_behind_an_endless_task_releases_a_limit)
+{
+    uint64_t endless;
+    uint64_t wide;
+
+    nodes_add(4, 2);
+    limit_set(_i);
+    endless = queued_job_submit(MU_JOB_KIND_ARRAY, 1, 0);
+    (void)world_pick();
+    wide = queued_job_submit(MU_JOB_KIND_WIDE, 4, 0);
+    assert_finishes(queued_job_submit(MU_JOB_KIND_ARRAY, 1, 0), (int64_t)3 * AGING_MS, endless);
+    ck_assert_uint_eq(world_find(wide)->next, 1);
+    assert_finishes(wide, AGING_MS, 0);
+}
+END_TEST
+
+START_TEST(wide_jobs_that_wait_for_their_queue_reserve_no_nodes)
+{
+    uint64_t other;
+
+    nodes_add(4, 2);
+    limit_set(_i);
+    for (int i = 0; i < 5; i++) {
+        (void)queued_job_submit(MU_JOB_KIND_WIDE, 4, 0);
+    }
+    (void)world_pick();
+    other = world_submit(world_job("ann", 8));
+    (void)world_pick();
+    ck_assert_uint_eq(world_find(other)->running, 4);
+}
+END_TEST
+
 START_TEST(each_node_of_a_wide_job_counts_against_limits)
 {
     nodes_add(4, 8);
@@ -912,6 +944,8 @@ pick_tests_add(TCase *tcase)
     tcase_add_loop_test(tcase, small_jobs_do_not_starve_a_wide_job, 0, 4);
     tcase_add_loop_test(tcase, wide_jobs_do_not_starve_a_small_job, 0, 4);
     tcase_add_test(tcase, wide_job_behind_an_endless_task_releases_the_nodes);
+    tcase_add_loop_test(tcase, wide_job_behind_an_endless_task_releases_a_limit, 1, 4);
+    tcase_add_loop_test(tcase, wide_jobs_that_wait_for_their_queue_reserve_no_nodes, 1, 3);
     tcase_add_loop_test(tcase, each_node_of_a_wide_job_counts_against_limits, 0, 4);
     tcase_add_loop_test(tcase, wide_job_beyond_a_limit_blocks_nothing, 0, 2);
     tcase_add_loop_test(tcase, job_obeys_its_filter_and_that_of_its_queue, 0, MU_JOB_KINDS_COUNT);

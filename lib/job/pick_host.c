@@ -223,6 +223,14 @@ mu_pick_allocate_capacity(struct mu_pick *pick, struct mu_pick_host *host, const
 }
 
 void
+mu_pick_reserve_queue_slot(struct mu_pick *pick, struct mu_pick_host *host,
+                           const struct mu_job *job)
+{
+    pick->is_queue_reserved[mu_pick_find_job_queue(pick->context, job)] = true;
+    queue_count_task(pick, host, job);
+}
+
+void
 mu_pick_add_reservation(struct mu_pick *pick, struct mu_pick_host *host,
                         const struct mu_pick_turn *turn)
 {
@@ -239,8 +247,7 @@ mu_pick_add_reservation(struct mu_pick *pick, struct mu_pick_host *host,
     }
     host->scheduled_reserved += mu_pick_shares_cpu(turn->job) ? 1 : 0;
     host->holder = host->holder ? host->holder : turn;
-    pick->is_queue_reserved[mu_pick_find_job_queue(pick->context, turn->job)] = true;
-    queue_count_task(pick, host, turn->job);
+    mu_pick_reserve_queue_slot(pick, host, turn->job);
 }
 
 /* Limits the memory to what the node reports as available. A task that has not yet allocated

@@ -265,6 +265,20 @@ capacity_of_older_tasks(const struct mu_pick_host *host, const struct mu_pick_po
     return held;
 }
 
+static int64_t
+half_of_wait_ms(const struct mu_pick *pick, const struct mu_pick_turn *turn)
+{
+    return turn->since_ms + (pick->context->wall_ms - turn->since_ms) / 2;
+}
+
+int64_t
+mu_pick_long_task_cutoff_ms(const struct mu_pick *pick, const struct mu_pick_turn *turn)
+{
+    const int64_t aging_ms = pick->context->aging_ms;
+
+    return aging_ms > 0 ? half_of_wait_ms(pick, turn) - aging_ms : INT64_MIN;
+}
+
 /* Rates a node for a reservation, the lower the better; negative if it would not help there.
  *
  * The node that lacks the least is best. It lacks ever less while it is reserved, so the choice
@@ -280,8 +294,7 @@ reservation_cost(const struct mu_pick *pick, const struct mu_pick_host *host,
 {
     struct mu_pick_demand demands[MU_PICK_DEMANDS_MAX];
     uint32_t count = mu_pick_list_task_demands(host, turn->job, demands);
-    int64_t aging_ms = pick->context->aging_ms;
-    int64_t halfway_ms = turn->since_ms + (pick->context->wall_ms - turn->since_ms) / 2;
+    int64_t halfway_ms = half_of_wait_ms(pick, turn);
     int64_t cost = 0;
     bool is_first = false;
     bool is_stuck = false;
@@ -300,7 +313,7 @@ reservation_cost(const struct mu_pick *pick, const struct mu_pick_host *host,
         if (lack <= 0) {
             continue;
         }
-        if (aging_ms > 0 && capacity_of_older_tasks(host, pool, halfway_ms - aging_ms) > rest) {
+        if (capacity_of_older_tasks(host, pool, mu_pick_long_task_cutoff_ms(pick, turn)) > rest) {
             return -1;
         }
         cost += lack * SHARE_ALL / demands[i].amount;

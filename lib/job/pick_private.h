@@ -165,6 +165,9 @@ void mu_pick_allocate_capacity(struct mu_pick *pick, struct mu_pick_host *host,
                                const struct mu_job *job);
 void mu_pick_add_reservation(struct mu_pick *pick, struct mu_pick_host *host,
                              const struct mu_pick_turn *turn);
+/* Books a reservation only against the limits of the job's queue. */
+void mu_pick_reserve_queue_slot(struct mu_pick *pick, struct mu_pick_host *host,
+                                const struct mu_job *job);
 /* Returns the index of the job's queue; the number of queues if it has no limits. */
 uint32_t mu_pick_find_job_queue(const struct mu_job_context *context, const struct mu_job *job);
 bool mu_pick_queue_has_capacity(const struct mu_pick *pick, const struct mu_pick_host *host,
@@ -191,6 +194,8 @@ struct mu_pick_host *mu_pick_choose_host(const struct mu_pick *pick, struct mu_p
 /* Reserves capacity for one task. Returns the node, or null if that would not help. */
 struct mu_pick_host *mu_pick_reserve_capacity(struct mu_pick *pick,
                                               const struct mu_pick_turn *turn);
+/* Nothing is kept idle for a job that waits for a task that started before this time. */
+int64_t mu_pick_long_task_cutoff_ms(const struct mu_pick *pick, const struct mu_pick_turn *turn);
 /* Rates a suitable node for a wide job, the lower the better: for a start if '*ret_is_free', or
  * else for a reservation. Negative if that would not help. */
 int64_t mu_pick_rate_wide_host(const struct mu_pick *pick, const struct mu_pick_host *host,

@@ -2,11 +2,13 @@
 /* Gives a wide job all of its nodes at once, or reserves them together. */
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "job/pick_private.h"
 
 struct candidate {
     struct mu_pick_host *host;
+    bool has_queue_slot; /* If not, the other two are zero. */
     bool is_free;
     int64_t cost;
 };
@@ -17,6 +19,9 @@ candidate_cmp(const void *a, const void *b)
     const struct candidate *one = a;
     const struct candidate *other = b;
 
+    if (one->has_queue_slot != other->has_queue_slot) {
+        return one->has_queue_slot ? -1 : 1;
+    }
     if (one->is_free != other->is_free) {
         return one->is_free ? -1 : 1;
     }
@@ -24,6 +29,32 @@ candidate_cmp(const void *a, const void *b)
         return one->cost < other->cost ? -1 : 1;
     }
     return (one->host > other->host) - (one->host < other->host);
+}
+
+/* What tasks take of the limits that apply to a job. */
+struct usage {
+    uint32_t queue;
+    uint32_t user;
+};
+
+/* Counts the tasks on 'count' nodes that are not expected to finish soon. */
+static struct usage
+long_tasks_count(const struct mu_pick *pick, const struct mu_pick_turn *turn,
+                 const struct mu_pick_host *hosts, uint32_t count)
+{
+    const int64_t cutoff_ms = mu_pick_long_task_cutoff_ms(pick, turn);
+    struct usage usage = {0};
+
+    for (const struct mu_pick_host *host = hosts; host < hosts + count; host++) {
+        for (size_t i = 0;
+             i < host->tasks.count && host->tasks.items[i].run->granted_ms < cutoff_ms; i++) {
+            const struct mu_job *job = host->tasks.items[i].job;
+
+            usage.queue += strcmp(job->queue, turn->job->queue) == 0;
+            usage.user += !*job->series && strcmp(job->user, turn->job->user) == 0;
+        }
+    }
+    return usage;
 }
 
 /* Returns the nodes that are free or worth a reservation, the best first. */
@@ -43,11 +74,11 @@ candidates_list(const struct mu_pick *pick, const struct mu_pick_turn *turn,
             continue;
         }
         one.cost = mu_pick_rate_wide_host(pick, one.host, turn, &one.is_free);
-        if (per_node > 0 && one.host->queue_tasks[queue] >= per_node && one.is_free) {
-            one = (struct candidate){.host = one.host, .cost = INT32_MAX};
-        }
-        if (one.cost >= 0) {
+        one.has_queue_slot = per_node == 0 || one.host->queue_tasks[queue] < per_node;
+        if (one.cost >= 0 && one.has_queue_slot) {
             candidates[count++] = one;
+        } else if (one.cost >= 0 && long_tasks_count(pick, turn, one.host, 1).queue < per_node) {
+            candidates[count++] = (struct candidate){.host = one.host};
         }
     }
     qsort(candidates, count, sizeof(*candidates), candidate_cmp);
@@ -91,6 +122,27 @@ mu_pick_count_suitable_hosts(const struct mu_pick *pick, const struct mu_job *jo
     return count;
 }
 
+/* Until its queue admits the job, its nodes are of use to the jobs of other queues. */
+static void
+hosts_reserve(struct mu_pick *pick, struct mu_pick_turn *turn, const struct candidate *candidates,
+              bool has_queue_room)
+{
+    const uint32_t width = turn->job->parts;
+
+    /* Also the free nodes, or small jobs would take each of them before the last one is free. */
+    for (uint32_t i = 0; i < width; i++) {
+        if (has_queue_room) {
+            mu_pick_add_reservation(pick, candidates[i].host, turn);
+        } else {
+            mu_pick_reserve_queue_slot(pick, candidates[i].host, turn->job);
+        }
+    }
+    turn->host = has_queue_room ? candidates[width - 1].host : NULL;
+    if (turn->flow->user) {
+        turn->flow->user->reserved += width;
+    }
+}
+
 void
 mu_pick_place_wide_job(struct mu_pick *pick, struct mu_pick_turn *turn)
 {
@@ -99,35 +151,32 @@ mu_pick_place_wide_job(struct mu_pick *pick, struct mu_pick_turn *turn)
     struct mu_pick_user *user = turn->flow->user;
     const uint32_t user_limit =
         user && pick->context->user_limit > 0 ? pick->context->user_limit : UINT32_MAX;
+    const bool has_user_room = !user || user->tasks + user->reserved + width <= user_limit;
+    bool has_queue_room = pick->queue_tasks[queue] + width <= queue_limit(pick, queue);
     struct candidate *candidates = pick->wide_scratch;
+    struct usage lasting = {0};
 
     if (!candidates) {
         candidates = mu_arena_new(pick->arena, struct candidate, pick->context->nodes_count + 1);
         pick->wide_scratch = candidates;
     }
+    if (!has_user_room || !has_queue_room) {
+        lasting = long_tasks_count(pick, turn, pick->hosts, pick->context->nodes_count);
+    }
     turn->verdict = MU_PICK_NO_NODE;
-    if (width > user_limit || width > queue_limit(pick, queue) ||
+    if (width > user_limit || lasting.queue + width > queue_limit(pick, queue) ||
         candidates_list(pick, turn, candidates) < width) {
         return;
     }
-    if (user && user->tasks + user->reserved + width > user_limit) {
+    has_queue_room &= candidates[width - 1].has_queue_slot;
+    if (!has_user_room) {
         turn->verdict = MU_PICK_USER_LIMIT;
-        user->reserved += width;
-        return;
-    }
-    if (candidates[width - 1].is_free &&
-        pick->queue_tasks[queue] + width <= queue_limit(pick, queue) &&
-        pick->runs_count + width <= MU_JOB_RUNS_MAX) {
+        user->reserved += lasting.user + width <= user_limit ? width : 0;
+    } else if (has_queue_room && candidates[width - 1].is_free &&
+               pick->runs_count + width <= MU_JOB_RUNS_MAX) {
         turn->verdict = MU_PICK_OPEN;
         hosts_grant(pick, turn, candidates);
-        return;
-    }
-    /* Also the free nodes, or small jobs would take each of them before the last one is free. */
-    for (uint32_t i = 0; i < width; i++) {
-        mu_pick_add_reservation(pick, candidates[i].host, turn);
-    }
-    turn->host = candidates[width - 1].host;
-    if (user) {
-        user->reserved += width;
+    } else {
+        hosts_reserve(pick, turn, candidates, has_queue_room);
     }
 }
