@@ -773,6 +773,17 @@ START_TEST(retry_avoids_the_node_of_the_failure)
 }
 END_TEST
 
+START_TEST(retries_do_not_alternate_between_bad_nodes)
+{
+    struct mu_job job = job_make(MU_JOB_KIND_ARRAY, 1);
+
+    nodes_add(4, 1);
+    job.retries = 3;
+    ck_assert_uint_eq(array_run(job, 7, 0, 1), 4);
+    ck_assert_uint_eq(world_find(1)->counts.ok, 1);
+}
+END_TEST
+
 START_TEST(job_that_fails_everywhere_does_not_wait)
 {
     struct mu_job job = job_make(MU_JOB_KIND_ARRAY, 100);
@@ -952,6 +963,7 @@ pick_tests_add(TCase *tcase)
     tcase_add_test(tcase, only_root_places_jobs_on_reserved_members);
     tcase_add_loop_test(tcase, bad_nodes_take_few_tasks, 1, 3);
     tcase_add_test(tcase, retry_avoids_the_node_of_the_failure);
+    tcase_add_test(tcase, retries_do_not_alternate_between_bad_nodes);
     tcase_add_loop_test(tcase, job_that_fails_everywhere_does_not_wait, 0, 3);
     tcase_add_loop_test(tcase, random_failures_pause_nodes_little, 0, 10);
 }

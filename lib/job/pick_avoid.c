@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Keeps a task away from suspect nodes, and a retry away from the node where it has failed. */
+/* Keeps a task away from suspect nodes, and a retry away from the nodes where it has failed. */
 
+#include "base/array.h"
 #include "job/pick_private.h"
 
 static bool
@@ -16,7 +17,7 @@ bool
 mu_pick_is_host_avoided(const struct mu_pick *pick, const struct mu_pick_host *host,
                         const struct mu_pick_turn *turn)
 {
-    return host->node->id == turn->failed_node_id ||
+    return MU_ANY(id, turn->failed_nodes, turn->failed_nodes_count, *id == host->node->id) ||
            (turn->suspects && is_host_paused(pick, host, turn->suspects));
 }
 
@@ -37,11 +38,11 @@ mu_pick_avoid_failing_hosts(const struct mu_pick *pick, struct mu_pick_turn *tur
     const struct mu_job *job = turn->job;
 
     turn->suspects = mu_job_failures_find_group(&pick->failures, job);
-    turn->failed_node_id = 0;
+    turn->failed_nodes_count = 0;
     if (turn->suspects && job->kind == MU_JOB_KIND_ARRAY) {
-        turn->failed_node_id = mu_job_failures_find_failed_node(
+        turn->failed_nodes_count = mu_job_failures_list_failed_nodes(
             &pick->failures, job->id,
-            mu_job_nth_ready_task(job, pick->context->wall_ms, turn->granted));
+            mu_job_nth_ready_task(job, pick->context->wall_ms, turn->granted), turn->failed_nodes);
     }
 }
 
@@ -54,6 +55,11 @@ mu_pick_relax_avoidance(const struct mu_pick *pick, struct mu_pick_turn *turn)
     bool has_retry_host = false;
     bool has_working_host = false;
 
+    /* The nodes of earlier failures are avoided only while another node is free. */
+    if (turn->failed_nodes_count > 1) {
+        turn->failed_nodes_count = 1;
+        return true;
+    }
     for (uint32_t i = 0; group && i < pick->context->nodes_count; i++) {
         const struct mu_pick_host *host = &pick->hosts[i];
         const struct mu_job_tally *tally = mu_job_group_find_tally(group, host->node->id);
@@ -68,13 +74,13 @@ mu_pick_relax_avoidance(const struct mu_pick *pick, struct mu_pick_turn *turn)
             has_working_host |= tally->running > 0 || tally->successes > 0;
         }
     }
-    if (has_avoided && turn->failed_node_id != 0 && !has_retry_host) {
-        turn->failed_node_id = 0;
+    if (has_avoided && turn->failed_nodes_count > 0 && !has_retry_host) {
+        turn->failed_nodes_count = 0;
         return true;
     }
     if (!has_avoided || !has_working_host) {
         turn->suspects = NULL;
-        turn->failed_node_id = 0;
+        turn->failed_nodes_count = 0;
     }
     return has_avoided && !has_working_host;
 }

@@ -105,7 +105,9 @@ struct mu_pick_turn {
     uint32_t rank; /* Counts the verdicts other than MU_PICK_OPEN. */
     enum mu_pick_verdict verdict;
     const struct mu_job_group *suspects; /* Its next task avoids their nodes; or null. */
-    uint32_t failed_node_id;             /* And this node, where it has failed; or 0. */
+    /* That task also avoids these nodes, where it has failed; the newest first. */
+    uint32_t failed_nodes[MU_JOB_FAILED_NODES_MAX];
+    uint32_t failed_nodes_count;
     bool is_aged;
     bool is_short;    /* Its recent tasks took little more time than a handover. */
     bool is_frequent; /* A fair share of the tasks that have just finished were its own. */

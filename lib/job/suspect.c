@@ -102,6 +102,16 @@ node_results_get(struct mu_job_group *group, uint32_t node_id, struct mu_arena *
 }
 
 static void
+task_failure_add(struct mu_job_failures *failures, const struct mu_job_end *end,
+                 struct mu_arena *arena)
+{
+    uint32_t *newest = mu_map_at(&failures->task_positions, end->job << PART_BITS | end->part);
+
+    *mu_vec_add(arena, &failures->tasks) = (struct mu_job_task_failure){end->node_id, *newest};
+    *newest = (uint32_t)failures->tasks.count;
+}
+
+static void
 groups_add(struct mu_job_failures *failures, const struct mu_jobs *jobs, uint32_t first,
            struct mu_arena *arena)
 {
@@ -113,7 +123,7 @@ groups_add(struct mu_job_failures *failures, const struct mu_jobs *jobs, uint32_
         if (!job || !is_node_failure(job, end)) {
             continue;
         }
-        *mu_map_at(&failures->failed_nodes, end->job << PART_BITS | end->part) = end->node_id;
+        task_failure_add(failures, end, arena);
         position = mu_map_at(&failures->positions, group_key(job));
         if (*position == 0) {
             mu_map_init(&mu_vec_add(arena, &failures->groups)->positions, arena);
@@ -169,7 +179,7 @@ mu_job_failures_read(const struct mu_jobs *jobs, int64_t wall_ms, struct mu_aren
     uint32_t first = 0;
 
     mu_map_init(&failures.positions, arena);
-    mu_map_init(&failures.failed_nodes, arena);
+    mu_map_init(&failures.task_positions, arena);
     while (first < jobs->ends_count && wall_ms - jobs->ends[first].ended_ms > MEMORY_MS) {
         first++;
     }
@@ -216,8 +226,15 @@ mu_job_group_find_tally(const struct mu_job_group *group, uint32_t node_id)
 }
 
 uint32_t
-mu_job_failures_find_failed_node(const struct mu_job_failures *failures, uint64_t job,
-                                 uint32_t part)
+mu_job_failures_list_failed_nodes(const struct mu_job_failures *failures, uint64_t job,
+                                  uint32_t part, uint32_t nodes[MU_JOB_FAILED_NODES_MAX])
 {
-    return mu_map_find(&failures->failed_nodes, job << PART_BITS | part);
+    uint32_t position = mu_map_find(&failures->task_positions, job << PART_BITS | part);
+    uint32_t count = 0;
+
+    while (position > 0 && count < MU_JOB_FAILED_NODES_MAX) {
+        nodes[count++] = failures->tasks.items[position - 1].node_id;
+        position = failures->tasks.items[position - 1].earlier;
+    }
+    return count;
 }

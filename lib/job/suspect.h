@@ -50,22 +50,32 @@ struct mu_job_group {
     struct mu_job_tally reference;
 };
 
+enum { MU_JOB_FAILED_NODES_MAX = 8 };
+
+struct mu_job_task_failure {
+    uint32_t node_id;
+    uint32_t earlier; /* The position of the task's previous failure, counted from 1; or 0. */
+};
+
 struct mu_job_failures {
     MU_VEC(struct mu_job_group) groups;
-    struct mu_map positions;    /* In 'groups', by user and name, counted from 1. */
-    struct mu_map failed_nodes; /* By job and task. */
+    struct mu_map positions; /* In 'groups', by user and name, counted from 1. */
+    MU_VEC(struct mu_job_task_failure) tasks;
+    struct mu_map task_positions; /* Of the newest in 'tasks', by job and task, counted from 1. */
 };
 
 /* Reads the table, and borrows from it. Without a recent failure this costs one pass. */
 struct mu_job_failures mu_job_failures_read(const struct mu_jobs *jobs, int64_t wall_ms,
                                             struct mu_arena *arena);
 
-/* Lookups; they return null or 0 if nothing is known. */
+/* Lookups; they return null if nothing is known. */
 const struct mu_job_group *mu_job_failures_find_group(const struct mu_job_failures *failures,
                                                       const struct mu_job *job);
 const struct mu_job_tally *mu_job_group_find_tally(const struct mu_job_group *group,
                                                    uint32_t node_id);
-uint32_t mu_job_failures_find_failed_node(const struct mu_job_failures *failures, uint64_t job,
-                                          uint32_t part);
+
+/* Lists the nodes of the latest failures of a task, the newest first, and returns their number. */
+uint32_t mu_job_failures_list_failed_nodes(const struct mu_job_failures *failures, uint64_t job,
+                                           uint32_t part, uint32_t nodes[MU_JOB_FAILED_NODES_MAX]);
 
 #endif /* MU_JOB_SUSPECT_H */
