@@ -810,6 +810,16 @@ START_TEST(random_failures_pause_nodes_little)
 }
 END_TEST
 
+START_TEST(wide_job_does_not_clear_a_suspect_node)
+{
+    nodes_add(4, 1);
+    (void)array_run(job_make(MU_JOB_KIND_ARRAY, 20), 2, 0, 5);
+    ck_assert_uint_eq(suspect_nodes_find(), 2);
+    (void)array_run(job_make(MU_JOB_KIND_WIDE, 4), 0, 0, 1);
+    ck_assert_uint_eq(suspect_nodes_find(), 2);
+}
+END_TEST
+
 /* ---- Maps ---------------------------------------------------------------------------- */
 
 static struct mu_dispatch *
@@ -966,6 +976,7 @@ pick_tests_add(TCase *tcase)
     tcase_add_test(tcase, retries_do_not_alternate_between_bad_nodes);
     tcase_add_loop_test(tcase, job_that_fails_everywhere_does_not_wait, 0, 3);
     tcase_add_loop_test(tcase, random_failures_pause_nodes_little, 0, 10);
+    tcase_add_test(tcase, wide_job_does_not_clear_a_suspect_node);
 }
 
 int

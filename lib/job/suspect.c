@@ -157,7 +157,7 @@ result_count(struct mu_job_group *group, const struct mu_job *job, const struct 
 {
     struct mu_job_node_results *node;
 
-    if (!is_success(end) && !is_node_failure(job, end)) {
+    if (job->kind == MU_JOB_KIND_WIDE || (!is_success(end) && !is_node_failure(job, end))) {
         return;
     }
     node = node_results_get(group, end->node_id, arena);
