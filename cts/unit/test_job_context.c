@@ -131,6 +131,20 @@ run_make(void)
         .id;
 }
 
+START_TEST(uncommitted_grant_of_a_wide_job_counts_for_its_nodes)
+{
+    struct mu_state_job_entry entry = {.type = MU_JOB_ENTRY_GRANT, .node_id = 1};
+
+    state.job_entries = &entry;
+    state.job_entries_count = 1;
+    ck_assert(mu_job_context_may_have_grant(&state, 1));
+    ck_assert(!mu_job_context_may_have_grant(&state, 2));
+    entry = (struct mu_state_job_entry){.type = MU_JOB_ENTRY_GRANT_WIDE};
+    ck_assert(mu_job_context_may_have_grant(&state, 2));
+    state.job_entries = NULL;
+}
+END_TEST
+
 START_TEST(room_is_what_services_leave)
 {
     ck_assert_int_eq(left(0, "cpu"), 4);
@@ -363,6 +377,7 @@ main(void)
     int failed;
 
     tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_test(tcase, uncommitted_grant_of_a_wide_job_counts_for_its_nodes);
     tcase_add_test(tcase, room_is_what_services_leave);
     tcase_add_test(tcase, measured_capacity_counts_unless_declared);
     tcase_add_test(tcase, job_gives_way_to_a_start);

@@ -283,7 +283,7 @@ mu_remote_work_stop_node_runs(struct mu_core *core, uint32_t node_id)
             return false;
         }
     }
-    return !can_store || !mu_job_context_has_entry(&core->state, MU_JOB_ENTRY_GRANT, node_id);
+    return !can_store || !mu_job_context_may_have_grant(&core->state, node_id);
 }
 
 /* ---- From a node ---------------------------------------------------------------------- */

@@ -82,6 +82,14 @@ mu_job_context_has_entry(const struct mu_state *state, enum mu_job_entry_type ty
                   entry->type == type && entry->node_id == node_id);
 }
 
+/* A wide grant counts for all nodes, so that it need not be decoded. It waits for one commit. */
+bool
+mu_job_context_may_have_grant(const struct mu_state *state, uint32_t node_id)
+{
+    return mu_job_context_has_entry(state, MU_JOB_ENTRY_GRANT, node_id) ||
+           mu_job_context_has_entry(state, MU_JOB_ENTRY_GRANT_WIDE, 0);
+}
+
 static bool
 is_action_pending(const struct mu_state_action *action)
 {

@@ -41,6 +41,9 @@ bool mu_job_context_is_in_maintenance(const struct mu_state *state,
 bool mu_job_context_has_entry(const struct mu_state *state, enum mu_job_entry_type type,
                               uint32_t node_id);
 
+/* Returns whether an entry that waits to be stored might add a run on the node. */
+bool mu_job_context_may_have_grant(const struct mu_state *state, uint32_t node_id);
+
 /* Returns whether all runs that started on node 'node_id' in the boot 'life' have ended: the node
  * was fenced, has rebooted, or has left cleanly. */
 bool mu_job_context_has_boot_ended(const struct mu_state *state, uint32_t node_id, uint64_t life);
