@@ -6,6 +6,7 @@
  * then kill what is left. */
 
 #include <errno.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -111,45 +112,58 @@ connections_serve(struct mu_task *task, int listener)
     }
 }
 
-/* The host file has one line for each reserved CPU, which both MPI libraries understand. It is in
- * memory, so nothing is left behind. */
+/* Writes a host file in memory, so that nothing is left behind, and names it in two variables.
+ * Returns 0 or a negative errno. */
+static int
+host_file_create(struct mu_task *task, const struct mu_text_buffer *lines, const char *variable,
+                 const char *other_variable)
+{
+    const int fd = mu_file_open_memory(lines->data, lines->length);
+    const char *path;
+
+    if (fd < 0) {
+        return -errno;
+    }
+    path = mu_text_make(&task->arena, "/proc/%d/fd/%d", (int)getpid(), fd);
+    (void)setenv(variable, path, 0);
+    (void)setenv(other_variable, path, 0);
+    return 0;
+}
+
+/* Tells MPICH and Open MPI the nodes and the launcher, unless the user has. */
 static int
 environment_prepare(struct mu_task *task, const char *const *nodes)
 {
-    static const char *const host_files[] = {"MUSTER_JOB_HOSTFILE", "HYDRA_HOST_FILE",
-                                             "OMPI_MCA_orte_default_hostfile",
-                                             "PRTE_MCA_prte_default_hostfile"};
-    static const char *const launchers[] = {"MUSTER_JOB_RSH", "HYDRA_LAUNCHER_EXEC",
-                                            "OMPI_MCA_plm_rsh_agent", "PRTE_MCA_plm_ssh_agent"};
     /* Jobs share the CPUs of a node, so ranks that were bound would all take the first ones. */
-    static const struct mu_pair settings[] = {{"HYDRA_LAUNCHER", "rsh"},
+    static const struct mu_pair settings[] = {{"MUSTER_JOB_RSH", MU_RSH_PROGRAM},
+                                              {"HYDRA_LAUNCHER", "rsh"},
+                                              {"HYDRA_LAUNCHER_EXEC", MU_RSH_PROGRAM},
+                                              {"OMPI_MCA_plm_rsh_agent", MU_RSH_PROGRAM},
+                                              {"PRTE_MCA_plm_ssh_agent", MU_RSH_PROGRAM},
                                               {"OMPI_MCA_orte_keep_fqdn_hostnames", "1"},
                                               {"PRTE_MCA_prte_keep_fqdn_hostnames", "1"},
                                               {"OMPI_MCA_hwloc_base_binding_policy", "none"},
                                               {"PRTE_MCA_hwloc_default_binding_policy", "none"}};
     const uint64_t cpus = mu_task_get_number(MU_JOB_CPUS_VARIABLE);
-    struct mu_text_buffer lines;
-    const char *path;
-    int fd;
+    struct mu_text_buffer names; /* One line for each CPU. */
+    struct mu_text_buffer slots;
+    int error;
 
-    mu_text_buffer_init(&lines, &task->arena);
+    mu_text_buffer_init(&names, &task->arena);
+    mu_text_buffer_init(&slots, &task->arena);
     for (; *nodes; nodes++) {
+        mu_text_buffer_add(&slots, "%s slots=%" PRIu64 "\n", *nodes, cpus);
         for (uint64_t i = 0; i < cpus; i++) {
-            mu_text_buffer_add(&lines, "%s\n", *nodes);
+            mu_text_buffer_add(&names, "%s\n", *nodes);
         }
-    }
-    fd = mu_file_open_memory(lines.data, lines.length);
-    path = mu_text_make(&task->arena, "/proc/%d/fd/%d", (int)getpid(), fd);
-    for (size_t i = 0; i < MU_COUNT(host_files); i++) {
-        (void)setenv(host_files[i], path, 0);
-    }
-    for (size_t i = 0; i < MU_COUNT(launchers); i++) {
-        (void)setenv(launchers[i], MU_RSH_PROGRAM, 0);
     }
     for (size_t i = 0; i < MU_COUNT(settings); i++) {
         (void)setenv(settings[i].name, settings[i].value, 0);
     }
-    return fd;
+    error = host_file_create(task, &names, "MUSTER_JOB_HOSTFILE", "HYDRA_HOST_FILE");
+    return error ? error
+                 : host_file_create(task, &slots, "OMPI_MCA_orte_default_hostfile",
+                                    "PRTE_MCA_prte_default_hostfile");
 }
 
 /* ---- The first task ------------------------------------------------------------------ */

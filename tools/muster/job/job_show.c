@@ -208,9 +208,28 @@ write_cpu_memory_usage(struct mu_tool *tool, const json_t *job)
     }
 }
 
+/* The run that decides a wide job is listed again, as final, when the others have ended. */
+static bool
+is_listed_again(const json_t *job, const json_t *end)
+{
+    if (mu_field_is_true(end, "final") || !mu_field_text_equals(job, "kind", "wide")) {
+        return false;
+    }
+    mu_field_foreach(other, job, "ends")
+    {
+        if (other != end && mu_field_number(other, "run") == mu_field_number(end, "run")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 write_run_result(struct mu_tool *tool, const json_t *job, const json_t *end)
 {
+    if (is_listed_again(job, end)) {
+        return;
+    }
     mu_output_format("  task %lld on %s at %s: %s\n", (long long)mu_field_number(end, "part"),
                      mu_field_text_or(end, "node", "a removed node"), mu_field_text(end, "ended"),
                      mu_job_text_run_result(tool, job, end));
