@@ -72,6 +72,7 @@ struct mu_mapper {
     struct mu_loop *loop;
     struct mu_loop_timer work_timer; /* Reads, dispatches and prints. */
     struct mu_loop_timer poll_timer;
+    struct mu_instant polled;
 
     json_t *job; /* The submission. */
     char separator;
@@ -152,6 +153,7 @@ void mu_mapper_update_slots(struct mu_mapper *mapper, const json_t *runs);
 MU_NODISCARD bool mu_mapper_submit_job(struct mu_mapper *mapper);
 /* Asks the daemon for the state of the job. */
 void mu_mapper_poll_job(void *user);
+void mu_mapper_schedule_poll(struct mu_mapper *mapper);
 void mu_mapper_cancel_job(struct mu_mapper *mapper);
 
 #endif /* MU_TOOLS_TASK_MAPPER_H */

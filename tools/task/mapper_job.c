@@ -24,7 +24,7 @@ enum {
     CHANGE_MS = 30000,
     POLL_TIMEOUT_MS = 2000, /* The slots wait meanwhile. */
     POLL_MS = 500,
-    POLL_SOON_MS = 10,
+    POLL_SOON_MS = 15, /* Below the rate at which the daemon delays a client. */
     SILENCE_MS = 5000, /* Without any slot, after which the reason is printed. */
     SPARE_FDS = 64,
 };
@@ -208,9 +208,18 @@ mu_mapper_poll_job(void *user)
         standstill_report(mapper, json_array_size(runs) > 0 ? NULL : mu_field_text(job, "reason"));
     }
     mu_mapper_schedule_work(mapper);
+    mapper->polled = mu_clock_now();
     mu_loop_timer_arm(&mapper->poll_timer,
-                      mu_instant_after(mu_clock_now(),
+                      mu_instant_after(mapper->polled,
                                        result && is_slot_awaited(mapper) ? POLL_SOON_MS : POLL_MS));
+}
+
+void
+mu_mapper_schedule_poll(struct mu_mapper *mapper)
+{
+    if (mapper->job_id != 0) {
+        mu_loop_timer_arm(&mapper->poll_timer, mu_instant_after(mapper->polled, POLL_SOON_MS));
+    }
 }
 
 /* If this fails, the slots cannot reach the client any more, which ends the job too. */

@@ -80,8 +80,7 @@ on_work(void *user)
         mapper->finished_count == mapper->dispatch.end) {
         mapper->is_closing = true;
         mapper->close_by_ms = mu_clock_now().ms + CLOSE_MS;
-        mu_loop_timer_arm(&mapper->poll_timer,
-                          mapper->job_id != 0 ? mu_clock_now() : MU_INSTANT_NEVER);
+        mu_mapper_schedule_poll(mapper);
     }
     mu_mapper_serve_slots(mapper);
     if (mapper->job_id != 0) {

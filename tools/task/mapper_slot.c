@@ -266,7 +266,7 @@ on_received(void *user, struct mu_span message)
     (void)mu_task_frame_decode(message, &frame);
     if (frame.type == MU_TASK_HELLO && slot->run == 0) {
         slot->run = frame.number;
-        mu_loop_timer_arm(&slot->mapper->poll_timer, mu_clock_now());
+        mu_mapper_schedule_poll(slot->mapper);
     } else if (frame.type == MU_TASK_READ && is_working) {
         data_send(slot);
     } else if (frame.type == MU_TASK_EXIT && is_working) {

@@ -340,7 +340,11 @@ hints_print(const struct reader *reader)
     } else if (mu_field_text(job, "output")) {
         mu_tool_warn(reader->tool, "job %s writes its output to \"%s\" on the node that runs it",
                      task_name(reader), mu_field_text(job, "output"));
-    } else if (tasks > 1 && reader->task.index < 0) {
+    } else if (mu_field_text_equals(job, "kind", "map")) {
+        mu_tool_warn(reader->tool,
+                     "job %s is a map, whose output only \"muster job map\" has printed",
+                     task_name(reader));
+    } else if (tasks > 1 && reader->task.index < 0 && !mu_field_text(job, "kind")) {
         mu_tool_warn(reader->tool,
                      "job %s has %lld tasks, and this is the output of the first; for another, "
                      "specify %s.TASK, or --all for every task",

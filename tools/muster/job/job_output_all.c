@@ -452,6 +452,12 @@ array_read(struct reader *reader)
     if (code) {
         return code;
     }
+    if (mu_field_text(job, "kind")) {
+        return mu_tool_fail(reader->tool, "job %" PRIu64 " is no array: %s", reader->id,
+                            mu_field_text_equals(job, "kind", "map")
+                                ? "the output of a map is not kept; run \"muster job map\" again"
+                                : "all its output is that of its first task; omit --all");
+    }
     if (mu_field_text(job, "output")) {
         return mu_tool_fail(reader->tool,
                             "cannot print the output of job %" PRIu64 ": its tasks write to \"%s\" "
