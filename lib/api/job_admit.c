@@ -46,6 +46,12 @@ bundle_target_reject(const struct mu_config *config, const struct mu_job *job,
     return -EINVAL;
 }
 
+static bool
+has_node(const struct mu_state *state, const char *name)
+{
+    return MU_ANY(node, state->nodes, state->nodes_count, mu_text_casecmp(node->name, name) == 0);
+}
+
 /* After a typing error the job would run on the very node that it must avoid. */
 static int
 excluded_nodes_check(const struct mu_state *state, const char *list, struct mu_errbuf *err)
@@ -55,7 +61,7 @@ excluded_nodes_check(const struct mu_state *state, const char *list, struct mu_e
         char name[MU_NAME_SIZE_MAX];
 
         (void)mu_text_format(name, sizeof(name), "%.*s", length, at);
-        if (!MU_ANY(node, state->nodes, state->nodes_count, !mu_text_casecmp(node->name, name))) {
+        if (!has_node(state, name)) {
             mu_errbuf_set(err, "cannot exclude node \"%s\": node not found; see \"muster status\"",
                           name);
             mu_errbuf_set_field(err, "--exclude");

@@ -27,8 +27,9 @@ mu_spool_open(struct mu_spool *spool, const char *directory)
 int
 mu_spool_append(struct mu_spool *spool, struct mu_spool_stream *stream, struct mu_span data)
 {
-    const struct mu_spool_extent *last = stream->count ? &stream->extents[stream->count - 1] : NULL;
-    const bool is_adjacent = last && last->offset + last->size == spool->size;
+    const bool is_adjacent = stream->count > 0 && stream->extents[stream->count - 1].offset +
+                                                          stream->extents[stream->count - 1].size ==
+                                                      spool->size;
     int error;
 
     if (data.size == 0) {
