@@ -12,26 +12,27 @@
  * J8  A task that has failed starts again only after its retry delay.
  * J9  A task gets no new run after its cancellation was acknowledged, unless it is retried.
  * J10 A remote node gets only its own tasks, and the node of a bundle none.
- * J11 Run numbers are exact in JavaScript, unless release 0.3 took part. */
+ * J11 Run numbers are exact in JavaScript, unless release 0.3 took part.
+ *
+ * sim_wide.h has the promises about wide jobs and exclusions. */
 
 #include <inttypes.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "cts/sim/sim.h"
+#include "cts/sim/sim_wide.h"
 #include "replica/state.h"
 #include "sched/sched.h"
 
 static bool
 is_alive(const struct mu_sim *sim, const struct mu_sim_job_run *run)
 {
-    return !run->has_ended && mu_sim_job_boot(sim, run->node) == run->boot &&
-           (run->node >= MU_SIM_REMOTE_FIRST || !sim->nodes[run->node].is_cut_off);
+    return !run->has_ended && mu_sim_job_is_machine_alive(sim, run);
 }
 
-/* Without it a node that cannot be heard counts as dead. */
-static bool
-has_fencing(const struct mu_sim *sim)
+bool
+mu_check_jobs_has_fencing(const struct mu_sim *sim)
 {
     return sim->configs.versions_count == 0 || sim->configs.versions[0].wishes.has_fencing;
 }
@@ -48,9 +49,8 @@ submission_find(const struct mu_sim *sim, uint64_t id)
     return NULL;
 }
 
-/* Answered or not: it might have been applied. */
-static bool
-is_asked(const struct mu_sim *sim, enum mu_job_control word, uint64_t id)
+bool
+mu_check_jobs_is_asked(const struct mu_sim *sim, enum mu_job_control word, uint64_t id)
 {
     for (uint32_t i = 0; i < sim->jobs.asked_count; i++) {
         const struct mu_sim_job *asked = &sim->jobs.asked[i];
@@ -72,7 +72,7 @@ successes_count(const struct mu_sim *sim, uint64_t id, bool is_reported)
         const struct mu_sim_job_run *run = &sim->jobs.runs[i];
 
         if (run->job == id && run->has_ended && run->how == MU_JOB_EXITED && run->rc == 0 &&
-            (run->is_taken || !is_reported)) {
+            (run->is_taken || !is_reported) && (run->width == 0 || run->part == 1)) {
             parts |= UINT64_C(1) << run->part % 64;
         }
     }
@@ -85,15 +85,15 @@ dependency_check(struct mu_sim *sim, const struct mu_sim_job *job)
     const struct mu_sim_job *before = job->after ? submission_find(sim, job->after) : NULL;
     bool is_met = true;
 
-    if (!before || is_asked(sim, MU_JOB_RETRY, job->id) ||
-        is_asked(sim, MU_JOB_RETRY, before->id) || !has_fencing(sim)) {
+    if (!before || mu_check_jobs_is_asked(sim, MU_JOB_RETRY, job->id) ||
+        mu_check_jobs_is_asked(sim, MU_JOB_RETRY, before->id) || !mu_check_jobs_has_fencing(sim)) {
         return;
     }
     if (job->after_kind == MU_JOB_AFTER_SUCCESS) {
-        is_met = successes_count(sim, before->id, false) == before->parts;
-    } else if (job->after_kind == MU_JOB_AFTER_FAILURE && !before->is_once) {
+        is_met = successes_count(sim, before->id, false) == (before->is_wide ? 1 : before->parts);
+    } else if (job->after_kind == MU_JOB_AFTER_FAILURE && !before->is_once && !before->is_wide) {
         is_met = successes_count(sim, before->id, true) < before->parts ||
-                 is_asked(sim, MU_JOB_CANCEL, before->id);
+                 mu_check_jobs_is_asked(sim, MU_JOB_CANCEL, before->id);
     }
     for (uint32_t i = 0; i < sim->jobs.runs_count; i++) {
         const struct mu_sim_job_run *run = &sim->jobs.runs[i];
@@ -112,8 +112,9 @@ delay_check(struct mu_sim *sim, const struct mu_sim_job *job, const struct mu_si
 {
     const struct mu_jobs *jobs = &mu_core_get_state(sim->nodes[run->node].core)->jobs;
 
-    if (job->retry_delay_ms == 0 || sim->jobs.has_clock_jumped ||
-        is_asked(sim, MU_JOB_RETRY, job->id) || is_asked(sim, MU_JOB_RELEASE, job->id)) {
+    if (job->retry_delay_ms == 0 || job->is_wide || sim->jobs.has_clock_jumped ||
+        mu_check_jobs_is_asked(sim, MU_JOB_RETRY, job->id) ||
+        mu_check_jobs_is_asked(sim, MU_JOB_RELEASE, job->id)) {
         return;
     }
     for (uint32_t i = 0; i < jobs->ends_count; i++) {
@@ -138,11 +139,25 @@ cancellation_check(struct mu_sim *sim, const struct mu_sim_job_run *run)
             asked->is_answered && asked->error == 0 && run->number >= asked->first_run &&
             (tasks->step == 0 || (run->index >= tasks->first && run->index <= tasks->last &&
                                   (run->index - tasks->first) % tasks->step == 0)) &&
-            !is_asked(sim, MU_JOB_RETRY, run->job)) {
+            !mu_check_jobs_is_asked(sim, MU_JOB_RETRY, run->job)) {
             mu_sim_fail(sim, "J9: task %" PRIu64 ".%" PRIu32 " starts after its cancellation",
                         run->job, run->index);
         }
     }
+}
+
+/* The command of a wide job starts only when all of its tasks have. */
+static bool
+was_attempt_refused(struct mu_sim *sim, const struct mu_sim_job_run *run)
+{
+    for (uint32_t part = 1; part <= run->width; part++) {
+        const struct mu_sim_job_run *other = mu_sim_wide_find_run(sim, run, part);
+
+        if (other && other->how == MU_JOB_REFUSED) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void
@@ -157,6 +172,7 @@ mu_check_jobs_begin(struct mu_sim *sim, const struct mu_sim_job_run *run)
         delay_check(sim, job, run);
     }
     cancellation_check(sim, run);
+    mu_sim_wide_check_start(sim, run);
     if (run->number >> 53 != 0 && !mu_sim_has(&sim->options, MU_SIM_UPGRADE)) {
         mu_sim_fail(sim, "J11: the number of run %" PRIu64 " is too large", run->number);
     }
@@ -166,7 +182,7 @@ mu_check_jobs_begin(struct mu_sim *sim, const struct mu_sim_job_run *run)
         if (other->job != run->job || other->part != run->part || other->how == MU_JOB_REFUSED) {
             continue;
         }
-        if (is_alive(sim, other) && has_fencing(sim)) {
+        if (is_alive(sim, other) && mu_check_jobs_has_fencing(sim)) {
             mu_sim_fail(sim,
                         "J1: part %" PRIu64 ".%" PRIu32 " begins on n%" PRIu32
                         " and is alive on n%" PRIu32,
@@ -175,11 +191,12 @@ mu_check_jobs_begin(struct mu_sim *sim, const struct mu_sim_job_run *run)
         if (other->is_before_fork) {
             continue;
         }
-        if (run->is_once) {
+        if (run->is_once && !was_attempt_refused(sim, other)) {
             mu_sim_fail(sim, "J4: part %" PRIu64 ".%" PRIu32 " is begun twice", run->job,
                         run->part);
         }
-        if (other->is_taken && other->how == MU_JOB_EXITED && other->rc == 0 && has_fencing(sim)) {
+        if (run->width == 0 && other->is_taken && other->how == MU_JOB_EXITED && other->rc == 0 &&
+            mu_check_jobs_has_fencing(sim)) {
             mu_sim_fail(sim,
                         "J3: part %" PRIu64 ".%" PRIu32 " has succeeded and is begun "
                         "again",
@@ -327,7 +344,8 @@ mu_check_jobs_end(struct mu_sim *sim, uint32_t node)
             !is_command_of_absent_node(state, &jobs->jobs[i]) &&
             !is_rightly_dependent(jobs, &jobs->jobs[i]) &&
             !(*jobs->jobs[i].resource && sim->remotes.machines && jobs->jobs[i].running == 0) &&
-            !(jobs->jobs[i].refused_count > 0 && is_node_on_standby(sim, state))) {
+            !(jobs->jobs[i].refused_count > 0 && is_node_on_standby(sim, state)) &&
+            !mu_sim_wide_lacks_nodes(sim, state, &jobs->jobs[i])) {
             return "a job to end";
         }
     }

@@ -100,6 +100,23 @@ MUTANTS = [
     Mutant("update-costs-lease", "P2: .* its lease", [
         Edit("lib/whatif/update_plan.c", "if (planning->audit->leases) {", "if (false) {")],
         "qdevice,guards,update,lost-voter"),
+    Mutant("attempts-overlap", "W1: ", [
+        Edit("lib/job/job.c", "if (job->kind == MU_JOB_KIND_WIDE) {",
+             "if (job->kind == MU_JOB_KIND_WIDE && how != MU_JOB_LOST) {"),
+        Edit("lib/job/job.c", "!job || job->kind == MU_JOB_KIND_WIDE ||", "!job ||"),
+        Edit("lib/job/pick_order.c", "(job->kind == MU_JOB_KIND_WIDE && job->running > 0)", "false"),
+        Edit("lib/job/pick.c", "turn->job->kind == MU_JOB_KIND_WIDE) {",
+             "turn->job->kind == MU_JOB_KIND_WIDE && turn->ready == turn->job->parts) {")],
+        "jobs,job-wide"),
+    Mutant("wide-on-one-node", "W2: ", [
+        Edit("lib/job/pick_wide.c", "*host = candidates[i].host;", "*host = candidates[0].host;")],
+        "jobs,job-wide"),
+    Mutant("wide-success-repeated", "W3: ", [
+        Edit("lib/job/wide.c", "end_rank(job->decisive_end) != RANK_SUCCESS", "true")], "jobs,job-wide"),
+    Mutant("downgrade-runs-on", "W4: |W1: |W2: ", [
+        Edit("lib/job/downgrade.c", "    job->node = NO_NODE;\n", ""),
+        Edit("lib/job/downgrade.c", "if (job && job->ended_ms == 0) {", "if (false) {")],
+        "jobs,job-wide,upgrade"),
     Mutant("ticket-unstored", "T1: ", [
         Edit("lib/node/ticket_commit.c", "barrier_start(core, entry, MU_TICKET_STAGE_COMMIT);",
              "commit_finish(core, entry, 0, \"done\");")], "tickets,all-scenes"),

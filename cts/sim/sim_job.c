@@ -7,10 +7,11 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "cts/sim/sim.h"
+#include "cts/sim/sim_wide.h"
 #include "load/load.h"
 #include "replica/state.h"
 
-enum { KILL_US = 10000000, LOADS_COUNT = 60, SHORT_US = 200000 };
+enum { KILL_US = 10000000, LOADS_COUNT = 60, SHORT_US = 200000, JOIN_US = 120000000 };
 
 static void on_submit(struct mu_sim *sim, const struct mu_sim_event *event);
 static void on_load(struct mu_sim *sim, const struct mu_sim_event *event);
@@ -122,6 +123,9 @@ submission_make(struct mu_sim *sim)
     if (sim->remotes.machines && !*job.series && mu_sim_world_chance(prng, 200)) {
         job.resource = sim->remotes.services[0].name;
     }
+    if (mu_sim_has(&sim->options, MU_SIM_JOB_WIDE)) {
+        mu_sim_wide_draw(sim, &job);
+    }
     return (struct mu_job_entry){.type = MU_JOB_ENTRY_SUBMIT, .job = job};
 }
 
@@ -161,6 +165,8 @@ mu_sim_job_ask(struct mu_sim *sim, uint32_t node, const struct mu_job_entry *ent
                                .is_once = entry->job.is_once,
                                .resource = entry->job.resource ? entry->job.resource : "",
                                .parts = entry->job.parts,
+                               .is_wide = entry->job.kind == MU_JOB_KIND_WIDE,
+                               .filter = entry->job.filter,
                                .after = entry->job.after[0],
                                .after_kind = entry->job.after_kinds[0],
                                .retry_delay_ms = entry->job.retry_delay_ms,
@@ -261,6 +267,13 @@ mu_sim_job_boot(const struct mu_sim *sim, uint32_t node)
     return sim->nodes[node].is_powered ? sim->nodes[node].boots_count : 0;
 }
 
+bool
+mu_sim_job_is_machine_alive(const struct mu_sim *sim, const struct mu_sim_job_run *run)
+{
+    return mu_sim_job_boot(sim, run->node) == run->boot &&
+           (run->node >= MU_SIM_REMOTE_FIRST || !sim->nodes[run->node].is_cut_off);
+}
+
 static void
 end_report(struct mu_sim *sim, const struct mu_sim_job_run *run)
 {
@@ -286,6 +299,37 @@ end_later(struct mu_sim *sim, const struct mu_sim_job_run *run, int64_t delay_us
         (struct mu_sim_event){.handler = on_run_end, .node = (uint32_t)how, .tag = run->number});
 }
 
+/* The other tasks of a wide job wait for the first, and give up if it never tells them its end. */
+static void
+helper_end_later(struct mu_sim *sim, const struct mu_sim_job_run *helper)
+{
+    const struct mu_sim_job_run *first = mu_sim_wide_find_run(sim, helper, 1);
+
+    end_later(sim, helper,
+              first && first->has_ended && first->how == MU_JOB_EXITED
+                  ? mu_sim_world_draw_wide(&sim->jobs.wide_prng, 1000, KILL_US)
+                  : JOIN_US,
+              MU_JOB_EXITED);
+}
+
+static void
+helpers_notify(struct mu_sim *sim, const struct mu_sim_job_run *first)
+{
+    for (uint32_t part = 2; first->part == 1 && part <= first->width; part++) {
+        const struct mu_sim_job_run *helper = mu_sim_wide_find_run(sim, first, part);
+
+        if (helper && !helper->has_ended && helper->how != MU_JOB_REFUSED) {
+            helper_end_later(sim, helper);
+        }
+    }
+}
+
+static bool
+is_helper(const struct mu_sim_job_run *run)
+{
+    return run->width > 0 && run->part > 1;
+}
+
 static void
 on_run_end(struct mu_sim *sim, const struct mu_sim_event *event)
 {
@@ -299,7 +343,9 @@ on_run_end(struct mu_sim *sim, const struct mu_sim_event *event)
     if (!run->has_ended) {
         run->has_ended = true;
         run->how = (enum mu_job_end_cause)event->node;
-        run->rc = run->how == MU_JOB_EXITED && mu_sim_world_chance(&sim->jobs.prng, 150);
+        run->rc = run->how == MU_JOB_EXITED && !is_helper(run) &&
+                  mu_sim_world_chance(&sim->jobs.prng, 150);
+        helpers_notify(sim, run);
         mu_sim_story_tell(sim, run->node, "run %" PRIu64 " ends: %d, %" PRId32, run->number,
                           (int)run->how, run->rc);
         mu_check_repeats_note_change(sim);
@@ -331,6 +377,22 @@ run_add(struct mu_sim *sim, struct mu_sim_job_run run)
     return &sim->jobs.runs[sim->jobs.runs_count++];
 }
 
+/* A downgrade rewrites the job in the table, but the promises are those of its submission. */
+static void
+extensions_look_up(const struct mu_sim *sim, struct mu_sim_job_run *run, const char *name)
+{
+    for (uint32_t i = 0; i < sim->jobs.asked_count; i++) {
+        const struct mu_sim_job *asked = &sim->jobs.asked[i];
+
+        if ((asked->is_wide || !mu_job_filter_is_empty(&asked->filter)) &&
+            strcmp(asked->name, name) == 0) {
+            run->width = asked->is_wide ? asked->parts : 0;
+            run->filter = asked->filter;
+            run->is_once = asked->is_once;
+        }
+    }
+}
+
 void
 mu_sim_job_start(struct mu_sim *sim, struct mu_sim_job_run wanted, const char *name, uint32_t parts)
 {
@@ -351,6 +413,7 @@ mu_sim_job_start(struct mu_sim *sim, struct mu_sim_job_run wanted, const char *n
         }
         return;
     }
+    extensions_look_up(sim, &wanted, name);
     if (is_refused(node, wanted.job)) {
         wanted.how = MU_JOB_REFUSED; /* It never begins. */
     } else {
@@ -364,6 +427,8 @@ mu_sim_job_start(struct mu_sim *sim, struct mu_sim_job_run wanted, const char *n
         end_later(sim, run, 1000, MU_JOB_REFUSED);
     } else if (run && update_us > 0) {
         end_later(sim, run, update_us, MU_JOB_EXITED);
+    } else if (run && is_helper(run)) {
+        helper_end_later(sim, run);
     } else if (run) {
         mu_sim_feature_note(sim, MU_SIM_JOBS);
         end_later(sim, run, mu_sim_world_draw_wide(&sim->jobs.prng, 5000, duration_us_max),
@@ -382,6 +447,9 @@ mu_sim_job_begin(struct mu_sim *sim, uint32_t node, const struct mu_effect_job *
                                        .resource = effect->job->resource,
                                        .node = node};
 
+    if (effect->job->kind == MU_JOB_KIND_WIDE) {
+        mu_sim_wide_check_hosts(sim, &run, effect->job->parts, effect->hosts, effect->hosts_count);
+    }
     mu_sim_job_start(sim, run, effect->job->name, effect->job->parts);
 }
 
@@ -442,8 +510,10 @@ mu_sim_job_taken(struct mu_sim *sim, uint32_t node, uint64_t number)
     if (node >= MU_SIM_REMOTE_FIRST && run->boot != mu_sim_job_boot(sim, node)) {
         return;
     }
+    run->is_decisive |= !run->is_taken && run->width > 0 && run->part == 1 && run->rc == 0 &&
+                        mu_sim_wide_is_intact(sim, run);
     run->is_taken = true;
-    if (run->how == MU_JOB_EXITED && run->rc == 0) {
+    if (run->how == MU_JOB_EXITED && run->rc == 0 && !is_helper(run)) {
         sim->jobs.succeeded_us = sim->world.now_us;
     }
 }

@@ -35,6 +35,8 @@ struct mu_sim_job { /* A submission, or a word about one. */
     bool is_once;
     const char *resource; /* To which it is bound, or empty. */
     uint32_t parts;
+    bool is_wide;
+    struct mu_job_filter filter;
     uint64_t after; /* The job that the submission depends on; 0: none. */
     enum mu_job_after after_kind;
     int64_t retry_delay_ms;
@@ -53,11 +55,14 @@ struct mu_sim_job_run {
     uint32_t part;
     uint32_t index; /* Of that part, as the user counts. */
     bool is_once;
-    uint32_t node;        /* A machine of sim_remote.h. */
-    uint64_t boot;        /* Of that node. */
-    const char *resource; /* To which its job is bound, or empty. */
-    bool is_update;       /* It is the command of an update. */
-    int64_t downtime_us;  /* Not 0: its success reboots the machine. */
+    uint32_t node;               /* A machine of sim_remote.h. */
+    uint64_t boot;               /* Of that node. */
+    const char *resource;        /* To which its job is bound, or empty. */
+    uint32_t width;              /* The number of nodes of a wide job; otherwise 0. */
+    struct mu_job_filter filter; /* As submitted. */
+    bool is_decisive; /* It is the command of a wide job, and its success has been stored first. */
+    bool is_update;   /* It is the command of an update. */
+    int64_t downtime_us; /* Not 0: its success reboots the machine. */
     bool is_stopping;
     bool is_before_fork; /* A forced start might have lost its record. */
     bool has_ended;
@@ -68,6 +73,7 @@ struct mu_sim_job_run {
 
 struct mu_sim_jobs {
     struct mu_prng prng;
+    struct mu_prng wide_prng;
     bool is_on;
     bool has_options; /* Users ask for the options of job/job.h. */
     bool has_loads;   /* Nodes report their load, and run arrays of short tasks. */
@@ -102,6 +108,9 @@ void mu_sim_job_start(struct mu_sim *sim, struct mu_sim_job_run wanted, const ch
 /* Counts the boots of a machine; 0 while it has no power. */
 uint64_t mu_sim_job_boot(const struct mu_sim *sim, uint32_t node);
 
+/* Returns whether the machine of 'run' has neither been reset nor cut off since its start. */
+bool mu_sim_job_is_machine_alive(const struct mu_sim *sim, const struct mu_sim_job_run *run);
+
 /* Returns a random load report that lives as long as 'sim'. */
 struct mu_load *mu_sim_job_draw_load(struct mu_sim *sim);
 
@@ -112,6 +121,13 @@ void mu_sim_remote_job_end(struct mu_sim *sim, uint32_t machine,
 
 /* Checks that no run still depends on the primitive that 'exec' stops. */
 void mu_sim_job_check_exec(struct mu_sim *sim, uint32_t node, const struct mu_exec_request *exec);
+
+/* Returns whether fencing is enabled (check_jobs.c). Without it a node that cannot be heard
+ * counts as dead. */
+bool mu_check_jobs_has_fencing(const struct mu_sim *sim);
+
+/* Returns whether a user has asked for 'word'. Answered or not, it might have been applied. */
+bool mu_check_jobs_is_asked(const struct mu_sim *sim, enum mu_job_control word, uint64_t id);
 
 /* Performs MU_EFFECT_REPLY to a request about jobs. */
 void mu_sim_job_reply(struct mu_sim *sim, uint32_t node, const struct mu_effect_reply *effect);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cts/sim/sim.h"
+#include "cts/sim/sim_wide.h"
 #include "load/report.h"
 
 enum { THAW_POLL_US = 100000 };
@@ -78,6 +79,9 @@ order_start(struct mu_sim *sim, uint32_t machine, const struct mu_job_order *ord
         sim->remotes.machines[machine].kind == MU_REMOTE_KIND_BUNDLE) {
         mu_sim_fail(sim, "J10: %s gets a task for %s", sim->remotes.machines[machine].name,
                     order->node);
+    }
+    if (order->kind == MU_JOB_KIND_WIDE) {
+        mu_sim_wide_check_hosts(sim, &run, order->parts, order->hosts, order->hosts_count);
     }
     mu_sim_job_start(sim, run, order->name, order->parts);
 }

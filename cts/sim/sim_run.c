@@ -175,6 +175,28 @@ on_upgrade(struct mu_sim *sim, const struct mu_sim_event *event)
     mu_sim_node_kill(sim, event->node);
 }
 
+/* Its daemon joins with the previous release, so the others downgrade their state. */
+static void
+on_downgrade(struct mu_sim *sim, const struct mu_sim_event *event)
+{
+    sim->nodes[event->node].feature_level = MU_FEATURE_LEVEL - 1;
+    mu_sim_story_tell(sim, event->node, "is downgraded");
+    mu_sim_node_kill(sim, event->node);
+}
+
+/* One node has the previous release for a while, which meets the jobs that it does not support. */
+static void
+downgrade_init(struct mu_sim *sim, struct mu_prng *prng)
+{
+    uint32_t node = (uint32_t)mu_sim_world_draw(prng, 1, sim->options.nodes_count);
+    int64_t at_us = mu_sim_world_draw(prng, 5000000, sim->options.faults_us);
+
+    mu_sim_world_after(&sim->world, at_us,
+                       (struct mu_sim_event){.handler = on_downgrade, .node = node});
+    mu_sim_world_after(&sim->world, mu_sim_world_draw(prng, at_us, sim->options.faults_us),
+                       (struct mu_sim_event){.handler = on_upgrade, .node = node});
+}
+
 /* All begin with the previous release, and are upgraded one after the other. */
 static void
 upgrades_init(struct mu_sim *sim)
@@ -182,6 +204,10 @@ upgrades_init(struct mu_sim *sim)
     struct mu_prng prng;
 
     mu_sim_feature_init_prng(&prng, sim->options.seed, MU_SIM_UPGRADE);
+    if (mu_sim_has(&sim->options, MU_SIM_JOB_WIDE) && mu_sim_world_chance(&prng, 700)) {
+        downgrade_init(sim, &prng);
+        return;
+    }
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
         sim->nodes[node].feature_level = MU_FEATURE_LEVEL - 1;
         mu_sim_world_after(&sim->world,
@@ -251,6 +277,7 @@ prepare(struct mu_sim *sim)
         mu_prng_init(&sim->jobs.prng, mu_prng_next(&source));
         sim->jobs.has_options = mu_sim_has(&sim->options, MU_SIM_JOB_OPTIONS);
         sim->jobs.has_loads = mu_sim_has(&sim->options, MU_SIM_JOB_LOADS);
+        mu_sim_feature_init_prng(&sim->jobs.wide_prng, sim->options.seed, MU_SIM_JOB_WIDE);
         mu_sim_job_init(sim, sim->options.faults_us);
     }
     if (mu_sim_has(&sim->options, MU_SIM_UPGRADE)) {
