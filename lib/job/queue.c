@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/text.h"
+
 enum { LIMIT_MAX = 1000000 };
 
 static uint32_t
@@ -22,22 +24,19 @@ limit_read(const char *text, const char *key)
 static const char *
 list_read(const char *text, const char *key, struct mu_arena *arena)
 {
-    char *list = mu_arena_new(arena, char, strlen(text) + 1);
-    size_t used = 0;
+    struct mu_text_buffer list;
 
+    mu_text_buffer_init(&list, arena);
     for (const char *at = text; *at; at += strspn(at, " ")) {
         const size_t length = strcspn(at, " ");
 
         if (strncmp(at, key, strlen(key)) == 0) {
-            if (used > 0) {
-                list[used++] = ',';
-            }
-            memcpy(list + used, at + strlen(key), length - strlen(key));
-            used += length - strlen(key);
+            mu_text_buffer_add(&list, "%s%.*s", list.length > 0 ? "," : "",
+                               (int)(length - strlen(key)), at + strlen(key));
         }
         at += length;
     }
-    return list;
+    return list.data ? list.data : "";
 }
 
 struct mu_job_queue

@@ -171,6 +171,18 @@ result_count(struct mu_job_group *group, const struct mu_job *job, const struct 
     }
 }
 
+static void
+references_sum(struct mu_job_failures *failures)
+{
+    for (size_t i = 0; i < failures->groups.count; i++) {
+        struct mu_job_group *group = &failures->groups.items[i];
+
+        for (size_t k = 0; k < group->nodes.count; k++) {
+            mu_job_tally_add_to_reference(&group->reference, &group->nodes.items[k].tally);
+        }
+    }
+}
+
 struct mu_job_failures
 mu_job_failures_read(const struct mu_jobs *jobs, int64_t wall_ms, struct mu_arena *arena)
 {
@@ -184,27 +196,24 @@ mu_job_failures_read(const struct mu_jobs *jobs, int64_t wall_ms, struct mu_aren
         first++;
     }
     groups_add(&failures, jobs, first, arena);
-    for (uint32_t i = first; failures.groups.count > 0 && i < jobs->ends_count; i++) {
+    if (!failures.groups.items) {
+        return failures;
+    }
+    for (uint32_t i = first; i < jobs->ends_count; i++) {
         struct mu_job_group *group = cursor_find_group(&cursor, jobs->ends[i].job);
 
         if (group) {
             result_count(group, cursor.job, &jobs->ends[i], arena);
         }
     }
-    for (uint32_t i = 0; failures.groups.count > 0 && i < jobs->runs_count; i++) {
+    for (uint32_t i = 0; i < jobs->runs_count; i++) {
         struct mu_job_group *group = cursor_find_group(&cursor, jobs->runs[i].job);
 
         if (group) {
             node_results_get(group, jobs->runs[i].node_id, arena)->tally.running++;
         }
     }
-    for (size_t i = 0; i < failures.groups.count; i++) {
-        struct mu_job_group *group = &failures.groups.items[i];
-
-        for (size_t k = 0; k < group->nodes.count; k++) {
-            mu_job_tally_add_to_reference(&group->reference, &group->nodes.items[k].tally);
-        }
-    }
+    references_sum(&failures);
     return failures;
 }
 

@@ -69,6 +69,13 @@ is_node_boot_current(const struct mu_state *state, uint32_t node_id, uint64_t li
            mu_job_hash_boot_id(node->boot_id) == life;
 }
 
+static bool
+has_outdated_host(const struct mu_state *state, const struct mu_job_entry *entry)
+{
+    return MU_ANY(host, entry->hosts, entry->hosts_count,
+                  !is_node_boot_current(state, host->node_id, host->life));
+}
+
 /* The expiry of no job changes nothing; see node/ticket_commit.h. */
 static bool
 is_barrier(const struct mu_job_entry *entry)
@@ -104,10 +111,7 @@ entry_check(struct mu_apply *apply, const struct mu_job_entry *entry, size_t siz
     case MU_JOB_ENTRY_GRANT:
         return is_node_boot_current(state, entry->node_id, entry->life) ? 0 : -EAGAIN;
     case MU_JOB_ENTRY_GRANT_WIDE:
-        return MU_ANY(host, entry->hosts, entry->hosts_count,
-                      !is_node_boot_current(state, host->node_id, host->life))
-                   ? -EAGAIN
-                   : 0;
+        return has_outdated_host(state, entry) ? -EAGAIN : 0;
     case MU_JOB_ENTRY_END:
         return mu_job_table_find_run(&state->jobs, entry->number) ? 0 : -ENOENT;
     case MU_JOB_ENTRY_LOST:
