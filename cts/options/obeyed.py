@@ -54,6 +54,7 @@ DECISIONS = {("CLUSTER", "balance"): ("overload", "auto"),
              ("RESOURCE", "health-check-ca"): ("health", "none"),
              ("RESOURCE", "health-check-text"): ("health", "Welcome"),
              ("CLUSTER", "job-user-limit"): ("jobs", "1"),
+             ("CLUSTER", "job-use-members"): ("jobs", "false"),
              ("CLUSTER", "job-aging-time"): ("jobs", "1min")}
 
 OPERATIONS = r"<op\b[^>]*/>|<op\b.*?</op>|<op_defaults>.*?</op_defaults>"

@@ -28,13 +28,13 @@ ARGUMENTS = {
     "apply": "-", "simulate": "node-down alpha --format json",
     "resource move": "web beta", "resource ban": "web beta",
     "node drain": "alpha --dry-run", "job submit": "-- true", "configure show": "web",
-    "configure get_property": "no-quorum-policy"}
+    "configure get_property": "no-quorum-policy", "job output": "1"}
 # Sample values by placeholder; "2" for the others.
 VALUES = {"ZONE": "Asia/Kolkata",
           "TIME": "2h", "DATE": "1797000000", "REV": "0.1", "NAME=AMOUNT": "cpu=2",
           "NAME[=VALUE]": "A=b", "FILE": os.path.abspath(__file__), "USER": "root"}
 # The effect of these shows only in a cluster or on a machine: see cts/lab.
-LAB_ONLY = ("balance --apply", "job list --name", "job list --user",
+LAB_ONLY = ("balance --apply", "job list --name", "job list --user", "job map ",
             "schedule run", "schedule import",  # The latter: test_muster_schedule.py.
             "status --at", "status --recording", "why --at", "why --recording", "simulate --at",
             "simulate --recording", "configure show --at", "configure show --recording",
@@ -135,7 +135,7 @@ class Options(OnFile):
                            if any(f"\n{function}(" in text for function in functions))
             if "mu_setup_self_fencing_read_args(" in text:
                 text += source("tools/setup/self_fencing.c")
-            if "mu_job_options_read(" in text:
+            if "mu_job_options_read_submission(" in text:
                 text += source("tools/muster/job/job_options.c")
             if "mu_muster_simulate_run(" in text:
                 text += source("tools/muster/simulate/simulate.c")

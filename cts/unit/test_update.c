@@ -110,13 +110,19 @@ step_make(void)
 }
 
 static void
+step_commit(void)
+{
+    ck_assert_int_eq(commit(step_make()), 0);
+}
+
+static void
 advance(int64_t minutes)
 {
     state.wall_ms += minutes * 60000;
     state.time_ms += minutes * 60000;
     for (unsigned i = 0; step_make().update.size > 0; i++) {
         ck_assert_uint_lt(i, STEPS_MAX);
-        ck_assert_int_eq(commit(step_make()), 0);
+        step_commit();
     }
 }
 
@@ -665,9 +671,9 @@ START_TEST(test_an_expired_drill_ends_with_an_outcome)
 
     advance(1440);
     ck_assert_int_eq(commit(mu_procedure_make_entry(request, &scratch)), 0);
-    ck_assert_int_eq(commit(step_make()), 0);
+    step_commit();
     state.wall_ms += _i == 0 ? 3600000 : -3600000;
-    ck_assert_int_eq(commit(step_make()), 0);
+    step_commit();
     ck_assert_int_eq(progress->stage, MU_DRILL_RELEASING);
     ck_assert_int_eq(progress->outcomes[MU_DRILL_LEAVING].cause, MU_DRILL_CAUSE_TIMEOUT);
     advance(0);
