@@ -15,6 +15,7 @@
 
 enum {
     SEEDS = 250,
+    WIDE_SEEDS = 700,
     TICKS = 300,
     TICK_MS = 1000,
     TASK_MS_MAX = 8000,
@@ -35,6 +36,7 @@ struct stream {
 static struct mu_prng prng;
 static struct stream streams[STREAMS];
 static uint64_t endless; /* A job with one task on node1 that never finishes; or 0. */
+static bool has_wide_jobs;
 static uint64_t oldest;
 static int64_t oldest_since_ms;
 
@@ -84,6 +86,11 @@ job_draw(const char *name)
         job.retries = 2;
         job.retry_delay_ms = RETRY_DELAY_MS;
     }
+    if (has_wide_jobs && draw(0, 2) == 0) {
+        job.kind = MU_JOB_KIND_WIDE;
+        job.parts = (uint32_t)draw(1, (int32_t)world.scene.nodes_count);
+        job.node = "";
+    }
     return job;
 }
 
@@ -101,10 +108,16 @@ need(const struct mu_job *job, const char *name)
 static bool
 can_fit(const struct mu_job *job)
 {
+    uint32_t missing = job->kind == MU_JOB_KIND_WIDE ? job->parts : 1;
+
+    if ((*job->queue && world.queue.at_once > 0 && missing > world.queue.at_once) ||
+        (world.scene.user_limit > 0 && missing > world.scene.user_limit)) {
+        return false;
+    }
     for (uint32_t i = 0; i < world.scene.nodes_count; i++) {
         if ((!*job->node || strcmp(job->node, world.nodes[i].name) == 0) &&
             need(job, "cpu") <= world.rooms[i][0].capacity - (i == 0 && endless ? 1 : 0) &&
-            need(job, "memory") <= WORLD_MEMORY_MIB) {
+            need(job, "memory") <= WORLD_MEMORY_MIB && --missing == 0) {
             return true;
         }
     }
@@ -193,7 +206,8 @@ reason_check(const struct mu_job *job)
     const char *why = world_why(job->id);
 
     if (!why || strcmp(why, "about to start") == 0 ||
-        (can_fit(job) == (strstr(why, "can never start") != NULL) && !endless)) {
+        (can_fit(job) == (strstr(why, "can never start") != NULL) && !endless &&
+         job->kind != MU_JOB_KIND_WIDE)) {
         ck_abort_msg("job %d has a wrong reason: %s", (int)job->id, why);
     }
 }
@@ -235,6 +249,7 @@ START_TEST(waiting_is_bounded)
     struct mu_job job = world_job("eve", 1);
 
     mu_prng_init(&prng, (uint64_t)_i);
+    has_wide_jobs = _i >= SEEDS;
     cluster_draw();
     job.node = "node1";
     endless = draw(0, 3) ? 0 : world_submit(job);
@@ -268,7 +283,7 @@ main(void)
 
     tcase_add_checked_fixture(tcase, world_setup, world_teardown);
     tcase_set_timeout(tcase, 120);
-    tcase_add_loop_test(tcase, waiting_is_bounded, 0, SEEDS);
+    tcase_add_loop_test(tcase, waiting_is_bounded, 0, SEEDS + WIDE_SEEDS);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);
