@@ -99,8 +99,8 @@ class Maps(MapTest):
         self.assertEqual(self.map(data, "--pipe", "--block", "1M", "--", "true"), (0, b"", ""))
 
     def test_sent_files_reach_the_user_and_are_removed(self):
-        self.lab.shell("node1", "seq 50000 >/run/table; printf '#!/bin/sh\\necho $(id -un) $(sed -n $1p table)'"
-                       " >/run/look; chmod 700 /run/look")
+        self.lab.shell("node1", "seq 50000 >/run/table; printf '#!/bin/sh\\nmkdir $1; touch $1/file; chmod 500 $1;"
+                       " echo $(id -un) $(sed -n $1p table)' >/run/look; chmod 700 /run/look")
         self.assertEqual(self.map(b"7\n49999\n", "--user", "ann", "--send", "/run/table", "--send", "/run/look",
                                   "--", "./look"), (0, b"ann 7\nann 49999\n", ""))
         self.last_outcome()
@@ -117,6 +117,21 @@ class Maps(MapTest):
         self.assertFalse(any(self.lab.processes(node, "^sleep 600") for node in self.everywhere))
         done = self.lab.run("node1", "sh", "-c", "yes | muster job map -- echo | head -n 2")
         self.assertEqual((done.stdout, done.stderr, self.last_outcome()), ("y\ny\n", "", "cancelled"))
+
+    def test_a_cancelled_task_can_clean_up(self):
+        process = self.start("--node", "node1", "--", "sh", "-c",
+                             "trap 'sleep 0.2; echo cleaning; touch /run/cleaned; exit' TERM; sleep 600 & wait",
+                             "sh", data=b"1\n")
+        self.lab.wait(lambda: self.lab.processes("node1", "^sleep 600"), "it runs")
+        self.good("job", "cancel", str(self.jobs()[0]["id"]))
+        self.assertEqual((process.communicate(timeout=60)[0], self.last_outcome()), (b"", "cancelled"))
+        self.assertEqual(self.lab.shell("node1", "ls /run/cleaned").strip(), "/run/cleaned")
+
+    def test_a_closed_descriptor_is_refused(self):
+        for redirection in "<&-", ">&-":
+            done = self.lab.run("node1", "sh", "-c", f"seq 2 | muster job map -- echo {redirection}", check=False)
+            self.assertEqual((done.returncode, done.stdout), (2, ""))
+            self.assertIn("is closed", done.stderr)
 
     def test_a_killed_client_leaves_no_job(self):
         self.start("--", "sleep", data=b"600\n")
@@ -135,14 +150,27 @@ class Maps(MapTest):
         self.lab.wait(lambda: len(self.lab.processes("remote2", "muster-task")) == 2, "remote2 has slots")
         output, errors = process.communicate(numbers(40)[2:], timeout=120)
         self.assertEqual((process.returncode, output), (0, numbers(40)))
-        self.assertIn(b"keep failing on remote2", errors)
+        self.assertRegex(errors, b"keep failing on remote2.* 127: /opt/slow: command not found")
         self.last_outcome()
         self.assertIn("(slow) keep failing on remote2", self.tool("status").stdout)
 
     def test_an_array_avoids_a_broken_node(self):
         job = self.good("job", "submit", "--name", "render", "--array", "1-24", "--retries", "1", "--", "sh", "-c",
-                        '[ "$MUSTER_JOB_NODE" != remote1 ] && sleep 0.3').strip()
+                        '[ "$MUSTER_JOB_NODE" != remote1 ] && sleep 0.3 || ! echo broken').strip()
         self.good("job", "wait", job)
+        ends = json.loads(self.good("job", "show", job, "--full", "--format", "json"))["ends"]
+        task = f"{job}.{next(end['part'] for end in ends if end['node'] == 'remote1')}"
+        self.assertEqual((self.good("job", "output", task), self.good("job", "output", task, "--node", "remote1")),
+                         ("", "broken\n"))
+
+    def test_the_job_has_the_exit_status_of_the_map(self):
+        self.assertEqual(self.map(numbers(20), "--", "sh", "-c", "exit $(($1 % 7 ? 0 : $1))", "sh")[0], 7)
+        self.last_outcome()
+        self.assertEqual(self.tool("job", "wait", str(self.jobs("--all")[-1]["id"])).returncode, 7)
+
+    def test_only_the_script_of_a_shell_is_checked_for_placeholders(self):
+        for words, code in (("bash -o pipefail -c {}", 2), ("bash -c -o pipefail {}", 2), ("bash run -config {}", 0)):
+            self.assertEqual(self.map(b"", "--", *words.split())[0], code, words)
 
     def test_jobs_queues_and_the_cluster_choose_nodes(self):
         self.good("node", "attribute", "remote2", "set", "gpu", "a100")
@@ -151,6 +179,7 @@ class Maps(MapTest):
         self.assertEqual(self.nodes_used("--queue", "gpu"), {"remote2"})
         self.assertEqual(self.nodes_used("--exclude", "node1", "--exclude", "remote2"), {"remote1"})
         self.assertIn("not found", self.map(b"1\n", "--exclude", "remot1", "--", "true")[2])
+        self.assertIn("never start", self.map(b"1\n", "--exclude", "node1", "--node", "node1", "--", "true")[2])
         self.good("configure", "property", "job-use-members=false")
         self.addCleanup(self.good, "configure", "property", "job-use-members=true")
         self.assertEqual(self.nodes_used("--constraint", "!gpu"), {"remote1"})

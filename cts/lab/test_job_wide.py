@@ -88,6 +88,13 @@ class WideJobs(LabTest):
         self.assertRegex(self.output(job), '^200000\n200000\n3\n.*"remote2" does not belong to job')
         self.assert_nothing_is_left()
 
+    def test_open_mpi_reads_no_profile_in_the_directory_of_the_job(self):
+        for node in self.everywhere:
+            self.lab.shell(node, "mkdir /run/other; echo 'echo intruder' >/run/other/.profile")
+        job = self.submit("--nodes", "2", "--directory", "/run/other", "--", "mpirun.openmpi", "pwd")
+        self.good("job", "wait", "--timeout", "60", job)
+        self.assertEqual(self.output(job), "/run/other\n" * 2)
+
     def test_a_cancellation_ends_all_nodes(self):
         job = self.submit("--nodes", "4", "--", "mpirun.mpich", "sleep", "600")
         self.lab.wait(lambda: all(self.lab.processes(node, "^sleep") for node in self.everywhere), "all ranks run")
@@ -95,6 +102,18 @@ class WideJobs(LabTest):
         self.good("job", "cancel", job)
         self.assertEqual(self.tool("job", "wait", job).returncode, 125)
         self.assert_nothing_is_left()
+
+    def test_cancelled_ranks_can_clean_up(self):
+        job = self.submit("--nodes", "2", "--exclude", "remote2,remote3", "--", "sh", "-c", """
+            for node in node1 remote1; do $MUSTER_JOB_RSH -n $node "
+                trap 'sleep 0.2; echo cleaning; touch /run/lock/cleaned; exit' TERM; sleep 600 & wait" & done; wait""")
+        for node in "node1", "remote1":
+            self.lab.shell(node, "mkdir -p /run/lock; chmod 1777 /run/lock")
+            self.lab.wait(lambda node=node: self.lab.processes(node, "^sleep 600"), "the rank runs")
+        self.good("job", "cancel", job)
+        self.assertEqual(self.tool("job", "wait", job).returncode, 125)
+        for node in "node1", "remote1":
+            self.assertEqual(self.lab.shell(node, "ls /run/lock/cleaned").strip(), "/run/lock/cleaned")
 
     def test_a_node_that_cannot_start_is_replaced_before_the_command_runs(self):
         for node in "remote1", "remote3":

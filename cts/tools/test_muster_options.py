@@ -35,6 +35,7 @@ VALUES = {"ZONE": "Asia/Kolkata",
           "NAME[=VALUE]": "A=b", "FILE": os.path.abspath(__file__), "USER": "root"}
 # The effect of these shows only in a cluster or on a machine: see cts/lab.
 LAB_ONLY = ("balance --apply", "job list --name", "job list --user", "job map ",
+            "job output --node",
             "schedule run", "schedule import",  # The latter: test_muster_schedule.py.
             "status --at", "status --recording", "why --at", "why --recording", "simulate --at",
             "simulate --recording", "configure show --at", "configure show --recording",

@@ -275,6 +275,24 @@ START_TEST(refused_wide_job_moves_until_too_few_nodes_remain)
 }
 END_TEST
 
+START_TEST(retry_of_a_wide_job_leaves_a_bad_node)
+{
+    struct mu_job job = job_make(MU_JOB_KIND_WIDE, 2);
+    uint32_t bad;
+    uint64_t id;
+
+    job.retries = 2;
+    id = start(job);
+    bad = run_find((uint32_t)_i + 1)->node_id;
+    while (world_find(id)->running > 0) {
+        finish(1, MU_JOB_EXITED, world_count_on(bad) > 0);
+        finish(2, MU_JOB_EXITED, 0);
+        (void)world_pick();
+    }
+    ck_assert_uint_eq(world_find(id)->counts.ok, 2);
+}
+END_TEST
+
 START_TEST(wide_job_is_retried_after_its_delay)
 {
     struct mu_job job = job_make(MU_JOB_KIND_WIDE, 2);
@@ -920,6 +938,11 @@ static const char *const expansions[][3] = {
     {"{//} {.} {/.}", "a.b/c", "a.b a.b/c c"},
     {"{//}", "c", "."},
     {"{//}", "/c", "/"},
+    {"{//}", "a/b/", "a"},
+    {"{//}", "a//b", "a"},
+    {"{//}", "d/", "."},
+    {"{//}", "/", "/"},
+    {"{//}", "", "."},
     {"{}", "", ""},
     {"{}", "{#} {}; $x", "{#} {}; $x"},
     {"{{}} {x} {", "a", "{a} {x} {"},
@@ -950,6 +973,7 @@ table_tests_add(TCase *tcase)
     tcase_add_test(tcase, success_after_a_loss_does_not_count);
     tcase_add_loop_test(tcase, lost_wide_job_restarts_as_a_whole, 0, 2);
     tcase_add_loop_test(tcase, refused_wide_job_moves_until_too_few_nodes_remain, 0, 2);
+    tcase_add_loop_test(tcase, retry_of_a_wide_job_leaves_a_bad_node, 0, 2);
     tcase_add_test(tcase, wide_job_is_retried_after_its_delay);
     tcase_add_test(tcase, cancellation_while_draining_is_final);
     tcase_add_test(tcase, retry_is_refused_while_a_cancelled_wide_job_drains);

@@ -54,9 +54,9 @@ has_node(const struct mu_state *state, const char *name)
 
 /* After a typing error the job would run on the very node that it must avoid. */
 static int
-excluded_nodes_check(const struct mu_state *state, const char *list, struct mu_errbuf *err)
+excluded_nodes_check(const struct mu_state *state, const struct mu_job *job, struct mu_errbuf *err)
 {
-    for (const char *at = list; *at; at += *at == ',') {
+    for (const char *at = job->filter.excluded; *at; at += *at == ',') {
         const int length = (int)strcspn(at, ",");
         char name[MU_NAME_SIZE_MAX];
 
@@ -66,6 +66,12 @@ excluded_nodes_check(const struct mu_state *state, const char *list, struct mu_e
                           name);
             mu_errbuf_set_field(err, "--exclude");
             return -ENOENT;
+        }
+        if (mu_text_casecmp(name, job->node) == 0) {
+            mu_errbuf_set(err, "the job could never start: it excludes \"%s\", its only node",
+                          name);
+            mu_errbuf_set_field(err, "--exclude");
+            return -EINVAL;
         }
         at += length;
     }
@@ -92,7 +98,7 @@ extensions_check(const struct mu_state *state, const struct mu_job *job, struct 
         return -EINVAL;
     }
     /* A schedule must outlast the removal of a node that it excludes. */
-    return *job->series ? 0 : excluded_nodes_check(state, job->filter.excluded, err);
+    return *job->series ? 0 : excluded_nodes_check(state, job, err);
 }
 
 static int

@@ -8,8 +8,9 @@
 
 struct candidate {
     struct mu_pick_host *host;
-    bool has_queue_slot; /* If not, the other two are zero. */
+    bool has_queue_slot; /* If not, the others are zero. */
     bool is_free;
+    uint32_t attempts; /* Of the job, in which the node has taken part. */
     int64_t cost;
 };
 
@@ -24,6 +25,9 @@ candidate_cmp(const void *a, const void *b)
     }
     if (one->is_free != other->is_free) {
         return one->is_free ? -1 : 1;
+    }
+    if (one->attempts != other->attempts) {
+        return one->attempts < other->attempts ? -1 : 1;
     }
     if (one->cost != other->cost) {
         return one->cost < other->cost ? -1 : 1;
@@ -57,6 +61,23 @@ long_tasks_count(const struct mu_pick *pick, const struct mu_pick_turn *turn,
     return usage;
 }
 
+/* By node ID. A failure does not tell which node has caused it, so a retry avoids them all. */
+static struct mu_map
+earlier_attempts_count(const struct mu_pick *pick, const struct mu_job *job)
+{
+    const struct mu_jobs *jobs = pick->context->jobs;
+    const bool is_retry = job->again.count > 0 && job->again.items[0].tries > 0;
+    struct mu_map attempts;
+
+    mu_map_init(&attempts, pick->arena);
+    for (uint32_t i = 0; is_retry && i < jobs->ends_count; i++) {
+        if (jobs->ends[i].job == job->id) {
+            ++*mu_map_at(&attempts, jobs->ends[i].node_id);
+        }
+    }
+    return attempts;
+}
+
 /* Returns the nodes that are free or worth a reservation, the best first. */
 static uint32_t
 candidates_list(const struct mu_pick *pick, const struct mu_pick_turn *turn,
@@ -65,6 +86,7 @@ candidates_list(const struct mu_pick *pick, const struct mu_pick_turn *turn,
     const uint32_t queue = mu_pick_find_job_queue(pick->context, turn->job);
     const uint32_t per_node =
         queue < pick->context->queues_count ? pick->context->queues[queue].per_node : 0;
+    const struct mu_map attempts = earlier_attempts_count(pick, turn->job);
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < pick->context->nodes_count; i++) {
@@ -74,6 +96,7 @@ candidates_list(const struct mu_pick *pick, const struct mu_pick_turn *turn,
             continue;
         }
         one.cost = mu_pick_rate_wide_host(pick, one.host, turn, &one.is_free);
+        one.attempts = one.is_free ? mu_map_find(&attempts, one.host->node->id) : 0;
         one.has_queue_slot = per_node == 0 || one.host->queue_tasks[queue] < per_node;
         if (one.cost >= 0 && one.has_queue_slot) {
             candidates[count++] = one;

@@ -32,6 +32,24 @@ mu_placeholder_uses_input(const char *word)
     return false;
 }
 
+/* As dirname(1). */
+static void
+directory_append(struct mu_text_buffer *text, const char *path)
+{
+    size_t size = strlen(path);
+
+    while (size > 1 && path[size - 1] == '/') {
+        size--;
+    }
+    while (size > 0 && path[size - 1] != '/') {
+        size--;
+    }
+    while (size > 1 && path[size - 1] == '/') {
+        size--;
+    }
+    mu_text_buffer_append(text, size > 0 ? path : ".", size > 0 ? size : 1);
+}
+
 static void
 input_append(struct mu_text_buffer *text, const char *input, enum placeholder placeholder)
 {
@@ -42,10 +60,8 @@ input_append(struct mu_text_buffer *text, const char *input, enum placeholder pl
 
     if (placeholder != DIRECTORY) {
         mu_text_buffer_append(text, start, dot ? (size_t)(dot - start) : strlen(start));
-    } else if (slash) {
-        mu_text_buffer_append(text, input, slash > input ? (size_t)(slash - input) : 1);
     } else {
-        mu_text_buffer_append(text, ".", 1);
+        directory_append(text, input);
     }
 }
 

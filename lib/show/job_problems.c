@@ -60,6 +60,7 @@ add_suspect_node_problem(struct report *report, const struct mu_job_node_results
     const struct mu_state *state = report->context->state;
     const struct mu_job_end *end = results->last_failure;
     const struct mu_state_node *node = mu_state_find_node(state, results->node_id);
+    const bool is_refused = end->how == MU_JOB_REFUSED;
 
     if (!node) {
         return;
@@ -76,9 +77,10 @@ add_suspect_node_problem(struct report *report, const struct mu_job_node_results
                     .detail = mu_text_make(
                         report->arena,
                         "other nodes are preferred until such a task succeeds there; "
-                        "for the cause, run: muster job %s %" PRIu64 ".%" PRIu32,
-                        end->how == MU_JOB_REFUSED ? "show" : "output", end->job,
-                        mu_job_task_index(mu_job_table_find(&state->jobs, end->job), end->part)),
+                        "for the cause, run: muster job %s %" PRIu64 ".%" PRIu32 "%s%s",
+                        is_refused ? "show" : "output", end->job,
+                        mu_job_task_index(mu_job_table_find(&state->jobs, end->job), end->part),
+                        is_refused ? "" : " --node ", is_refused ? "" : node->name),
                     .since_ms = end->ended_ms});
 }
 

@@ -255,8 +255,8 @@ mu_task_channel_describe_error(int error)
         return "no common cipher; " MU_TLS_POLICY_REMEDY;
     }
     return error == -ECONNREFUSED
-               ? "nothing listens there, or a firewall rejects TCP ports 7700-7827"
-               : "no answer; check that the firewall allows TCP ports 7700-7827";
+               ? "nothing listens there, or a firewall rejects TCP ports 28300-28427"
+               : "no answer; check that the firewall allows TCP ports 28300-28427";
 }
 
 struct mu_task_channel *

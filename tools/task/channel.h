@@ -11,7 +11,7 @@
 #include "tools/task/protocol.h"
 
 enum {
-    MU_TASK_PORT_FIRST = 7700,
+    MU_TASK_PORT_FIRST = 28300,
     MU_TASK_PORTS_COUNT = 128,
     MU_TASK_HOSTS_MAX = 16,
 };

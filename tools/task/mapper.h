@@ -23,6 +23,7 @@ enum {
     MU_MAPPER_INPUT_SIZE_MAX = 1 << 30,   /* Of one block. */
     MU_MAPPER_READ_AHEAD_SIZE = 16 << 20, /* Input that no slot has taken yet. */
     MU_MAPPER_BACKLOG_SIZE = 256 << 20,   /* Finished tasks that wait for an earlier one. */
+    MU_MAPPER_CAUSE_SIZE = 128,
 };
 
 enum mu_mapper_end { MU_MAPPER_EXITED, MU_MAPPER_LATE, MU_MAPPER_LOST, MU_MAPPER_OVERSIZED };
@@ -90,6 +91,7 @@ struct mu_mapper {
     struct mu_index node_numbers;
     const char *node_names[MU_NODES_COUNT_MAX];
     bool is_node_reported[MU_NODES_COUNT_MAX];
+    char node_failures[MU_NODES_COUNT_MAX][MU_MAPPER_CAUSE_SIZE]; /* The last one of each. */
     uint32_t nodes_count;
 
     struct mu_spool inputs;
@@ -100,7 +102,8 @@ struct mu_mapper {
     uint64_t backlog_size;
     uint64_t finished_count;
     uint64_t failed_count;
-    int failure_status; /* Of the first task that has failed, in input order. */
+    uint64_t first_failure; /* In input order. */
+    int failure_status;     /* Of that task; 0: none has failed. */
 
     bool is_input_done;
     bool is_input_invalid;
@@ -115,6 +118,13 @@ static inline struct mu_mapper_task *
 mu_mapper_get_task(struct mu_mapper *mapper, uint64_t number)
 {
     return &mapper->tasks[number % MU_DISPATCH_WINDOW];
+}
+
+/* The exit status of a map that has run to its end. */
+static inline int
+mu_mapper_get_status(const struct mu_mapper *mapper)
+{
+    return mapper->failure_status != 0 ? mapper->failure_status : mapper->is_input_invalid;
 }
 
 /* mapper_main.c */

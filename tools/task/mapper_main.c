@@ -89,8 +89,8 @@ on_work(void *user)
     if (!is_printed) {
         mu_mapper_schedule_work(mapper);
     } else if (mapper->has_job_ended && !mapper->is_closing) {
-        mu_mapper_warn("job %" PRIu64 " has ended early, so the output ends after task %" PRIu64
-                       "; for the cause, run \"muster job show %" PRIu64 "\"",
+        mu_mapper_warn("job %" PRIu64 " has ended early, with the output of %" PRIu64
+                       " tasks printed; for the cause, run \"muster job show %" PRIu64 "\"",
                        mapper->job_id, mapper->dispatch.first, mapper->job_id);
         mu_mapper_abort(mapper, MU_JOB_STATUS_NO_OUTCOME);
     } else if (mapper->is_closing && (mapper->job_id == 0 || mapper->has_job_ended ||
@@ -171,8 +171,8 @@ result_report(struct mu_mapper *mapper)
     mu_mapper_show_progress(mapper);
     if (mapper->exit_status > MU_JOB_STATUS_SIGNAL &&
         mapper->exit_status != MU_JOB_STATUS_SIGNAL + SIGPIPE && mapper->job_id != 0) {
-        mu_mapper_warn("interrupted; job %" PRIu64 " is cancelled, and the output is complete up "
-                       "to task %" PRIu64,
+        mu_mapper_warn("interrupted; job %" PRIu64 " is cancelled, with the output of %" PRIu64
+                       " tasks printed",
                        mapper->job_id, mapper->dispatch.first);
     }
     if (mapper->exit_status != 0) {
@@ -182,7 +182,7 @@ result_report(struct mu_mapper *mapper)
         mu_mapper_warn("%" PRIu64 " of %" PRIu64 " tasks failed", mapper->failed_count,
                        mapper->dispatch.end);
     }
-    return mapper->failure_status != 0 ? mapper->failure_status : mapper->is_input_invalid;
+    return mu_mapper_get_status(mapper);
 }
 
 int

@@ -156,7 +156,6 @@ failure_report(struct mu_mapper *mapper, const struct mu_mapper_task *task)
     unsigned char input[INPUT_SHOWN_SIZE + 1] = "";
     size_t size = mapper->block_size > 0 ? 0 : INPUT_SHOWN_SIZE;
 
-    mapper->failure_status = mapper->failure_status ? mapper->failure_status : task->status;
     /* Missing output is always named. */
     if (task->end <= MU_MAPPER_LATE && ++named_count > FAILURES_NAMED_MAX) {
         return;

@@ -14,8 +14,6 @@
 #include "tools/task/mapper.h"
 
 enum {
-    /* After this time a slot is requeued, so that the scheduler can prefer other jobs. */
-    SLOT_MS = 30000,
     OPEN_MS = 30000,
     STALL_MS = 10 * 60 * 1000,
     SCRATCH_SIZE_MAX = 16 << 20,
@@ -60,10 +58,14 @@ slot_disconnect(struct mu_mapper_slot *slot)
 static void
 slot_close(struct mu_mapper_slot *slot, enum mu_task_close reason)
 {
-    slot_send(slot, &(struct mu_task_frame){.type = MU_TASK_CLOSE, .value = reason});
+    const char *cause = slot->mapper->node_failures[slot->node];
+
+    slot_send(slot, &(struct mu_task_frame){.type = MU_TASK_CLOSE,
+                                            .value = reason,
+                                            .number = (uint64_t)mu_mapper_get_status(slot->mapper),
+                                            .data = {(const unsigned char *)cause, strlen(cause)}});
     slot->state = MU_MAPPER_SLOT_CLOSED;
-    slot->mapper->has_closed_job |=
-        reason == MU_TASK_CLOSE_SUCCESS || reason == MU_TASK_CLOSE_FAILURE;
+    slot->mapper->has_closed_job |= reason == MU_TASK_CLOSE_DONE;
 }
 
 static void
@@ -72,9 +74,26 @@ broken_node_report(struct mu_mapper *mapper, uint32_t node)
     if (!mapper->is_node_reported[node] && mapper->dispatch.nodes[node].tally.streak > 0 &&
         mu_dispatch_is_node_broken(&mapper->dispatch, node)) {
         mapper->is_node_reported[node] = true;
-        mu_mapper_warn("tasks keep failing on %s, but not elsewhere; other nodes are preferred",
-                       mapper->node_names[node]);
+        mu_mapper_warn(
+            "tasks keep failing on %s, but not elsewhere, last with %s; other nodes are preferred",
+            mapper->node_names[node], mapper->node_failures[node]);
     }
+}
+
+/* The output of a run that is repeated is never printed, so keep its first error. */
+static void
+node_failure_record(struct mu_mapper *mapper, uint32_t node, const struct mu_mapper_task *task)
+{
+    unsigned char line[MU_MAPPER_CAUSE_SIZE] = "";
+    char text[MU_MAPPER_CAUSE_SIZE];
+    size_t size = sizeof(line) - 1;
+
+    (void)!mu_spool_read(&mapper->outputs, &task->errors, &(struct mu_spool_cursor){0}, line,
+                         &size);
+    (void)mu_text_format(text, sizeof(text), "exit status %d%s%.*s", task->status,
+                         size > 0 ? ": " : "", (int)strcspn((const char *)line, "\n"),
+                         (const char *)line);
+    mu_text_clean_to(mapper->node_failures[node], MU_MAPPER_CAUSE_SIZE, text, MU_TEXT_LINE);
 }
 
 /* The end and the status of the task are set. */
@@ -86,6 +105,14 @@ task_finish(struct mu_mapper_slot *slot, enum mu_dispatch_result result)
     const bool is_finished = mu_dispatch_record_result(&mapper->dispatch, slot->task, slot->node,
                                                        result, mu_clock_now().ms);
 
+    if (task->status != 0) {
+        node_failure_record(mapper, slot->node, task);
+    }
+    if (is_finished && task->status != 0 &&
+        (mapper->failure_status == 0 || slot->task < mapper->first_failure)) {
+        mapper->first_failure = slot->task;
+        mapper->failure_status = task->status;
+    }
     if (!is_finished || task->end >= MU_MAPPER_LOST) {
         mu_spool_stream_clear(&task->output);
         mu_spool_stream_clear(&task->errors);
@@ -133,27 +160,19 @@ file_start(struct mu_mapper_slot *slot)
                         .data = {(const unsigned char *)file->name, strlen(file->name)}});
 }
 
-static enum mu_task_close
-final_close_reason(const struct mu_mapper *mapper, uint32_t node)
-{
-    if (mu_dispatch_is_node_broken(&mapper->dispatch, node)) {
-        return MU_TASK_CLOSE_REFUSE;
-    }
-    return mapper->failed_count > 0 || mapper->is_input_invalid ? MU_TASK_CLOSE_FAILURE
-                                                                : MU_TASK_CLOSE_SUCCESS;
-}
-
 /* 'has_worked': it has just finished a task, so that it makes progress even if files take long. */
 static void
 idle_slot_serve(struct mu_mapper_slot *slot, bool has_worked)
 {
     struct mu_mapper *mapper = slot->mapper;
     const int64_t now_ms = mu_clock_now().ms;
-    const bool is_old = now_ms - slot->started_ms >= SLOT_MS;
+    const bool is_old = now_ms - slot->started_ms >= MU_TASK_SLOT_MS;
     const uint64_t fresh = mapper->dispatch.next;
 
     if (mapper->is_closing) {
-        slot_close(slot, final_close_reason(mapper, slot->node));
+        slot_close(slot, mu_dispatch_is_node_broken(&mapper->dispatch, slot->node)
+                             ? MU_TASK_CLOSE_REFUSE
+                             : MU_TASK_CLOSE_DONE);
     } else if (slot->files_count < mapper->files_count) {
         file_start(slot);
     } else if (!(is_old && has_worked) &&

@@ -27,6 +27,8 @@ enum {
     MU_TASK_HEADER_SIZE = 17,
     MU_TASK_FRAME_SIZE = MU_TASK_HEADER_SIZE + MU_TASK_ARGUMENT_SIZE,
     MU_TASK_KEY_TEXT_SIZE = 2 * MU_TLS_KEY_SIZE + 1,
+    /* After this time a slot is requeued, so that the scheduler can prefer other jobs. */
+    MU_TASK_SLOT_MS = 30000,
 };
 
 enum mu_task_frame_type {
@@ -39,18 +41,18 @@ enum mu_task_frame_type {
     /* From a caller. */
     MU_TASK_RUN, /* 'data' is the argument of task 'number'; 'value' is its limit in ms, or 0. */
     MU_TASK_RUN_PIPE, /* The same for a command that reads standard input. */
-    MU_TASK_FILE,  /* 'data' is a name and 'value' a mode; the runner reads it, and sends EXIT. */
-    MU_TASK_DATA,  /* Empty at the end of the input. */
-    MU_TASK_CLOSE, /* 'value' is an enum mu_task_close. */
-    MU_TASK_JOIN,  /* The runner belongs to the wide job until this connection ends. */
+    MU_TASK_FILE, /* 'data' is a name and 'value' a mode; the runner reads it, and sends EXIT. */
+    MU_TASK_DATA, /* Empty at the end of the input. */
+    /* 'value' is an enum mu_task_close; 'number' the map's exit status, or 'data' the cause. */
+    MU_TASK_CLOSE,
+    MU_TASK_JOIN, /* The runner belongs to the wide job until this connection ends. */
     MU_TASK_FRAME_TYPES_COUNT,
 };
 
 enum mu_task_exit { MU_TASK_EXITED, MU_TASK_NOT_STARTED, MU_TASK_TIMED_OUT };
 
 enum mu_task_close {
-    MU_TASK_CLOSE_SUCCESS,
-    MU_TASK_CLOSE_FAILURE,
+    MU_TASK_CLOSE_DONE,
     MU_TASK_CLOSE_YIELD,  /* The slot is requeued, so that other jobs get their turn. */
     MU_TASK_CLOSE_REFUSE, /* Tasks keep failing on its node. */
 };

@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -18,6 +19,8 @@
 
 enum {
     PATIENCE_MS = 10000, /* From SIGTERM to SIGKILL. */
+    /* The end of a job ends its connections too, and some commands abort on a second SIGTERM. */
+    SUPERVISOR_WAIT_MS = 1000,
     EXIT_NOT_RUN = 126,
     EXIT_NOT_FOUND = 127,
 };
@@ -33,6 +36,25 @@ struct command {
     int64_t deadline_ms;
     bool is_late;
 };
+
+static volatile sig_atomic_t channel_fd = -1;
+static volatile sig_atomic_t is_terminated;
+
+static void
+on_terminate(int signal_number)
+{
+    (void)signal_number;
+    is_terminated = true;
+    /* NOLINTNEXTLINE(bugprone-signal-handler,cert-sig30-c): POSIX allows shutdown(2) here. */
+    (void)shutdown(channel_fd, SHUT_RDWR);
+}
+
+void
+mu_task_relay_catch_termination(const struct mu_task_channel *channel)
+{
+    channel_fd = mu_task_channel_get_fd(channel);
+    (void)signal(SIGTERM, on_terminate);
+}
 
 int
 mu_task_relay_exit_status(int result)
@@ -135,16 +157,19 @@ output_forward(struct command *command, int index)
         descriptor_close(command, index);
         return true;
     }
-    return mu_task_channel_send(
-        command->relay->channel,
-        &(struct mu_task_frame){.type = index == OUTPUT ? MU_TASK_STDOUT : MU_TASK_STDERR,
-                                .data = {data, (size_t)count}});
+    return command->fds[CHANNEL].fd < 0 ||
+           mu_task_channel_send(
+               command->relay->channel,
+               &(struct mu_task_frame){.type = index == OUTPUT ? MU_TASK_STDOUT : MU_TASK_STDERR,
+                                       .data = {data, (size_t)count}});
 }
 
 static void
 limit_enforce(struct command *command)
 {
-    (void)kill(-command->pid, command->is_late ? SIGKILL : SIGTERM);
+    if (command->is_late || !is_terminated) {
+        (void)kill(-command->pid, command->is_late ? SIGKILL : SIGTERM);
+    }
     command->deadline_ms = mu_clock_now().ms + PATIENCE_MS;
     if (command->is_late) { /* A process outside of the group can hold them. */
         descriptor_close(command, OUTPUT);
@@ -165,7 +190,7 @@ events_handle(struct command *command)
         limit_enforce(command);
         return true;
     }
-    if (mu_task_channel_has_frame(command->relay->channel)) {
+    if (fds[CHANNEL].fd >= 0 && mu_task_channel_has_frame(command->relay->channel)) {
         return input_receive(command);
     }
     fds[INPUT].events = command->input.size > 0 ? POLLOUT : 0;
@@ -184,6 +209,18 @@ events_handle(struct command *command)
         descriptor_close(command, PROCESS);
     }
     return is_open && (!fds[CHANNEL].revents || input_receive(command));
+}
+
+/* The command gets the time to clean up, and its output is discarded. Its input stays open,
+ * because it would take the end for that of a complete block. */
+static void
+command_abandon(struct command *command)
+{
+    command->fds[CHANNEL].fd = -1;
+    command->input.size = 0;
+    if (!command->is_late) {
+        command->deadline_ms = mu_clock_now().ms + SUPERVISOR_WAIT_MS;
+    }
 }
 
 static bool
@@ -221,10 +258,12 @@ mu_task_relay_run(const struct mu_task_relay *relay)
         (void)fcntl(command.fds[INPUT].fd, F_SETFL, O_NONBLOCK);
         is_open = input_request(&command);
     }
-    while (is_open && command.pid > 0 &&
-           (command.fds[PROCESS].fd >= 0 || command.fds[OUTPUT].fd >= 0 ||
-            command.fds[ERRORS].fd >= 0)) {
-        is_open = events_handle(&command);
+    while (command.pid > 0 && (command.fds[PROCESS].fd >= 0 || command.fds[OUTPUT].fd >= 0 ||
+                               command.fds[ERRORS].fd >= 0)) {
+        if (!is_open && command.fds[CHANNEL].fd >= 0) {
+            command_abandon(&command);
+        }
+        is_open &= events_handle(&command);
     }
     /* The command is not reaped yet, so the ID of its group cannot have been reused. */
     if (command.pid > 0 && (!is_open || relay->kills_leftovers)) {

@@ -17,7 +17,11 @@ struct mu_task_relay {
     int64_t limit_ms;     /* 0: none. */
 };
 
-/* Returns false if the connection has ended; the command is then killed. */
+/* Makes SIGTERM end the connection instead of this process. The supervisor signals the command too;
+ * without a connection, its death is not taken for a failure. */
+void mu_task_relay_catch_termination(const struct mu_task_channel *channel);
+
+/* Returns false if the connection has ended; the command is then terminated. */
 MU_NODISCARD bool mu_task_relay_run(const struct mu_task_relay *relay);
 
 /* Returns the exit status that a shell gives a wait status, or the negative errno of a launch. */

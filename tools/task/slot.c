@@ -6,11 +6,11 @@
 #include <ftw.h>
 #include <inttypes.h>
 #include <limits.h>
-#include <signal.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/text.h"
@@ -21,7 +21,13 @@
 #include "tools/task/relay.h"
 #include "tools/task/task.h"
 
-enum { SCRATCH_SIZE_MAX = 256 << 20, WALK_FDS = 16, CONTINUE = -1 };
+enum {
+    SCRATCH_SIZE_MAX = 256 << 20,
+    WALK_FDS = 16,
+    CONTINUE = -1,
+    /* A client that runs closes an idle slot earlier; a suspended one must not keep the node. */
+    IDLE_MS = MU_TASK_SLOT_MS + 10000,
+};
 
 struct slot {
     struct mu_task *task;
@@ -29,17 +35,6 @@ struct slot {
     struct mu_arena scratch;
     char directory[PATH_MAX]; /* For the files that the client sends; empty until the first. */
 };
-
-static volatile sig_atomic_t channel_fd = -1;
-
-/* The command gets the signal too. Without a connection, its death is not taken for a failure. */
-static void
-on_terminate(int signal_number)
-{
-    (void)signal_number;
-    /* NOLINTNEXTLINE(bugprone-signal-handler,cert-sig30-c): POSIX allows shutdown(2) here. */
-    (void)shutdown(channel_fd, SHUT_RDWR);
-}
 
 static int
 connection_loss_report(const struct slot *slot)
@@ -124,16 +119,15 @@ file_receive(struct slot *slot, const struct mu_task_frame *header)
 }
 
 static int
-close_handle(const struct slot *slot, enum mu_task_close reason)
+close_handle(const struct slot *slot, const struct mu_task_frame *frame)
 {
-    switch (reason) {
-    case MU_TASK_CLOSE_SUCCESS:
-        return EXIT_SUCCESS;
-    case MU_TASK_CLOSE_FAILURE:
-        return EXIT_FAILURE;
+    switch ((enum mu_task_close)frame->value) {
+    case MU_TASK_CLOSE_DONE:
+        return (int)(frame->number & 0xff);
     case MU_TASK_CLOSE_REFUSE:
         return mu_task_report(slot->task, MU_JOB_REFUSED,
-                              "the tasks of the map have kept failing on this node");
+                              "the tasks of the map have kept failing on this node, last with %.*s",
+                              (int)frame->data.size, (const char *)frame->data.data);
     case MU_TASK_CLOSE_YIELD:
         break;
     }
@@ -144,8 +138,12 @@ close_handle(const struct slot *slot, enum mu_task_close reason)
 static int
 frame_handle(struct slot *slot)
 {
+    struct pollfd ready = {.fd = mu_task_channel_get_fd(slot->channel), .events = POLLIN};
     struct mu_task_frame frame;
 
+    if (!mu_task_channel_has_frame(slot->channel) && poll(&ready, 1, IDLE_MS) == 0) {
+        return close_handle(slot, &(struct mu_task_frame){.value = MU_TASK_CLOSE_YIELD});
+    }
     if (!mu_task_channel_receive(slot->channel, &frame)) {
         return connection_loss_report(slot);
     }
@@ -156,8 +154,19 @@ frame_handle(struct slot *slot)
         return file_receive(slot, &frame);
     }
     /* Input can still arrive for a command that has exited without reading all of it. */
-    return frame.type == MU_TASK_CLOSE ? close_handle(slot, (enum mu_task_close)frame.value)
-                                       : CONTINUE;
+    return frame.type == MU_TASK_CLOSE ? close_handle(slot, &frame) : CONTINUE;
+}
+
+/* Tasks can leave directories that nobody may write to, as Go's module cache has them. */
+static int
+directory_unlock(const char *path, const struct stat *status, int type, struct FTW *walk)
+{
+    (void)status;
+    (void)walk;
+    if (type == FTW_D || type == FTW_DNR) {
+        (void)chmod(path, S_IRWXU);
+    }
+    return 0;
 }
 
 static int
@@ -191,8 +200,7 @@ mu_task_run_slot(struct mu_task *task)
                               count > 1 ? client[1] : "", mu_task_channel_describe_error(status));
     }
     mu_arena_init(&slot.scratch, SCRATCH_SIZE_MAX);
-    channel_fd = mu_task_channel_get_fd(slot.channel);
-    (void)signal(SIGTERM, on_terminate);
+    mu_task_relay_catch_termination(slot.channel);
     /* They describe the slots, not the tasks. */
     (void)unsetenv("MUSTER_JOB_PARTS");
     (void)unsetenv("MUSTER_JOB_TRY");
@@ -202,6 +210,7 @@ mu_task_run_slot(struct mu_task *task)
         status = frame_handle(&slot);
     }
     if (slot.directory[0]) {
+        (void)nftw(slot.directory, directory_unlock, WALK_FDS, FTW_PHYS | FTW_MOUNT);
         (void)nftw(slot.directory, entry_remove, WALK_FDS, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
     }
     mu_task_channel_free(slot.channel);

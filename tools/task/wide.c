@@ -37,6 +37,20 @@ enum {
 
 /* ---- Every task ---------------------------------------------------------------------- */
 
+/* Open MPI writes its command for the family of the login shell, and for sh it reads ./.profile,
+ * which must not be a file of the job's directory. Returns the shell. */
+static const char *
+login_prepare(void)
+{
+    const char *shell = mu_task_get_text("SHELL");
+    const char *name = strrchr(shell, '/');
+
+    if (chdir(mu_task_get_text("HOME")) < 0) {
+        (void)!chdir("/");
+    }
+    return name && (strcmp(name, "/csh") == 0 || strcmp(name, "/tcsh") == 0) ? shell : "/bin/sh";
+}
+
 static void
 connection_serve(struct mu_task *task, int fd)
 {
@@ -55,9 +69,10 @@ connection_serve(struct mu_task *task, int fd)
         }
     } else if (frame.type == MU_TASK_RUN_PIPE) {
         const char *argv[] = {
-            "/bin/sh", "-c",
+            login_prepare(), "-c",
             mu_arena_strndup(&task->arena, (const char *)frame.data.data, frame.data.size), NULL};
 
+        mu_task_relay_catch_termination(channel);
         /* Closing a socket that has unread input would discard the output on its way. */
         if (mu_task_relay_run(&(struct mu_task_relay){channel, argv, .has_input = true})) {
             while (mu_task_channel_receive(channel, &frame)) {

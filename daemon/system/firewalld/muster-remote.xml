@@ -4,5 +4,5 @@
   <short>Muster remote node</short>
   <description>Connections from a Muster cluster to a remote node, and between the nodes of a job.</description>
   <port protocol="tcp" port="3121"/>
-  <port protocol="tcp" port="7700-7827"/>
+  <port protocol="tcp" port="28300-28427"/>
 </service>

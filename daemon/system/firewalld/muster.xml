@@ -11,5 +11,5 @@
   <port protocol="tcp" port="5407"/>
   <port protocol="tcp" port="7630"/>
   <port protocol="tcp" port="9664"/>
-  <port protocol="tcp" port="7700-7827"/>
+  <port protocol="tcp" port="28300-28427"/>
 </service>

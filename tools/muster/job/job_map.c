@@ -40,12 +40,18 @@ shell_script_find(int argc, char **argv)
 {
     bool is_shell = false;
     bool takes_script = false;
+    bool takes_value = false;
 
     for (int i = 0; i < argc; i++) {
-        if (takes_script && argv[i][0] != '-') {
+        const bool is_option = argv[i][0] == '-' || argv[i][0] == '+';
+
+        if (takes_script && !is_option && !takes_value) {
             return argv[i];
         }
         takes_script |= is_shell && argv[i][0] == '-' && argv[i][1] != '-' && strchr(argv[i], 'c');
+        /* The options of the shell end at the name of a script file; -o takes a value. */
+        is_shell &= is_option || takes_value;
+        takes_value = is_option && strpbrk(argv[i], "oO");
         is_shell |= mu_tool_is_one_of(base_name(argv[i]), "sh bash dash ash ksh mksh zsh");
     }
     return NULL;
@@ -63,6 +69,12 @@ command_check(struct mu_tool *tool, int argc, char **argv)
                                  "\"%s\" is not supported: the inputs come from standard "
                                  "input, as in: seq 10 | muster job map -- COMMAND {}",
                                  argv[i]);
+        }
+        if (strstr(argv[i], "{%}") || strcmp(argv[i], "{1}") == 0) {
+            mu_tool_warn(tool,
+                         "\"%s\" is passed unchanged: a map has no {%%} or {1}; see "
+                         "\"muster job map --help\"",
+                         argv[i]);
         }
         if (is_piped && strcmp(argv[i], "{}") == 0) {
             return mu_tool_usage(tool, "with --pipe, a task reads its input from standard input; "
@@ -184,6 +196,12 @@ client_run(struct mu_tool *tool, const json_t *settings, const char **arguments)
 static int
 common_options_check(struct mu_tool *tool)
 {
+    /* A file of this program would take the place of a descriptor that is closed. */
+    if (fcntl(STDIN_FILENO, F_GETFD) < 0 || fcntl(STDOUT_FILENO, F_GETFD) < 0 ||
+        fcntl(STDERR_FILENO, F_GETFD) < 0) {
+        return mu_tool_usage(tool, "standard input, output or error is closed; redirect it to "
+                                   "/dev/null instead");
+    }
     if (tool->is_json && !tool->is_dry_run) {
         return mu_tool_usage(tool, "a map prints the output of its tasks unchanged; omit --format");
     }

@@ -34,6 +34,7 @@ struct reader {
     struct mu_text_buffer collected; /* Hexadecimal digits, for one JSON answer. */
     json_t *job;                     /* As seen last, with the runs of the task. */
     int64_t run;                     /* That is being read; 0: none yet. */
+    const char *node;                /* Only its runs count; or null. */
     int64_t offset;
     bool is_old_daemon;  /* Release 0.2 knows no run numbers. */
     bool has_new_output; /* Something was printed since the last pause. */
@@ -148,6 +149,7 @@ run_find(const struct reader *reader, int64_t above, bool is_newest)
             int64_t number = mu_field_number(run, "run");
 
             if (number > above &&
+                (!reader->node || mu_field_text_equals(run, "node", reader->node)) &&
                 (!found || is_newest == (number > mu_field_number(found, "run")))) {
                 found = run;
             }
@@ -363,6 +365,10 @@ task_output_print(struct reader *reader)
     }
     hints_print(reader);
     reader->run = mu_field_number(run_find(reader, 0, true), "run");
+    if (reader->node && reader->run == 0) {
+        return mu_tool_fail(tool, "job %s has no run on node \"%s\"; see \"muster job show %s\"",
+                            task_name(reader), reader->node, task_name(reader));
+    }
     if (tool->is_following) {
         return follow(reader);
     }
@@ -386,6 +392,10 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
     struct reader reader = {.tool = tool, .wait_limit.until_ms = mu_tool_now_ms() + ready_ms};
     int code = mu_job_query_parse_argument(tool, argc, argv, &reader.task);
 
+    reader.node = mu_arguments_text(tool, "--node");
+    if (!code && reader.node && (tool->is_following || mu_arguments_has(tool, "--all"))) {
+        return mu_tool_usage(tool, "--node selects one run of one task; omit --all and --follow");
+    }
     if (!code && mu_arguments_has(tool, "--all")) {
         return mu_job_output_all_print(tool, &reader.task);
     }

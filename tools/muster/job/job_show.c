@@ -224,13 +224,20 @@ is_listed_again(const json_t *job, const json_t *end)
     return false;
 }
 
+static const char *
+task_noun(const json_t *job)
+{
+    return mu_field_text_equals(job, "kind", "map") ? "slot" : "task";
+}
+
 static void
 write_run_result(struct mu_tool *tool, const json_t *job, const json_t *end)
 {
     if (is_listed_again(job, end)) {
         return;
     }
-    mu_output_format("  task %lld on %s at %s: %s\n", (long long)mu_field_number(end, "part"),
+    mu_output_format("  %s %lld on %s at %s: %s\n", task_noun(job),
+                     (long long)mu_field_number(end, "part"),
                      mu_field_text_or(end, "node", "a removed node"), mu_field_text(end, "ended"),
                      mu_job_text_run_result(tool, job, end));
 }
@@ -266,7 +273,7 @@ write_runs(struct mu_tool *tool, const json_t *job)
                              (long long)mu_field_number(one, "part"), mu_field_text(one, "node"));
             continue;
         }
-        mu_output_format("  task %lld running on %s since %s%s\n",
+        mu_output_format("  %s %lld running on %s since %s%s\n", task_noun(job),
                          (long long)mu_field_number(one, "part"), mu_field_text(one, "node"),
                          mu_field_text(one, "since"),
                          mu_field_is_true(one, "stopping") ? " (stopping)" : "");
@@ -334,7 +341,7 @@ write_job(struct mu_tool *tool, const json_t *job)
     if (mu_field_text(job, "kind")) {
         write_field("kind",
                     mu_field_text_equals(job, "kind", "map")
-                        ? "map; each task here is a slot that runs many inputs"
+                        ? "map; each slot runs many inputs, and ends with the status of the map"
                         : "wide; one task on each node, of which the first runs the command");
     } else {
         write_task_array(tool, job);

@@ -57,6 +57,15 @@ mu_job_text_progress(struct mu_tool *tool, const json_t *job)
     if (mu_field_number(parts, "all") == 1) {
         return "";
     }
+    /* Their tasks share one outcome, and those of a map are not what its user calls tasks. */
+    if (mu_field_text_equals(job, "kind", "wide")) {
+        return mu_text_make(&tool->arena, "%lld nodes", (long long)mu_field_number(parts, "all"));
+    }
+    if (mu_field_text_equals(job, "kind", "map")) {
+        const long long count = mu_field_number(parts, "running");
+
+        return count > 1 ? mu_text_make(&tool->arena, "%lld slots", count) : "";
+    }
     mu_text_buffer_init(&text, &tool->arena);
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         int64_t count = mu_field_number(parts, names[i]);
@@ -142,7 +151,8 @@ mu_job_text_reason(struct mu_tool *tool, const json_t *job)
     if (!failure || !mu_field_text_equals(job, "state", "ended")) {
         return mu_field_text(job, "reason");
     }
-    if (mu_field_number(json_object_get(job, "parts"), "all") == 1) {
+    if (mu_field_number(json_object_get(job, "parts"), "all") == 1 ||
+        mu_field_text_equals(job, "kind", "map")) {
         return mu_job_text_run_result(tool, job, failure);
     }
     return mu_text_make(&tool->arena, "task %lld %s", (long long)mu_field_number(failure, "part"),
