@@ -154,6 +154,56 @@ class Maps(MapTest):
         self.last_outcome()
         self.assertIn("(slow) keep failing on remote2", self.tool("status").stdout)
 
+    def test_few_slots_leave_a_broken_node(self):
+        self.lab.shell("remote2", "ln -s /bin/echo /opt/rare")
+        for slots in "1", "2":
+            self.assertEqual(self.map(numbers(3), "-j" + slots, "--name", "rare" + slots, "--", "/opt/rare")[:2],
+                             (0, numbers(3)))
+        for node in "node1", "remote1":
+            self.assertEqual(self.map(numbers(3), "-j", "1", "--name", node, "--retries", "2", "--", "sh", "-c",
+                                      f'test $MUSTER_JOB_NODE = {node} && echo $1', "sh")[:2], (0, numbers(3)))
+
+    def test_a_mistake_of_the_user_blames_no_node(self):
+        self.assertEqual(self.map(b"1\n", "--name", "typo", "--directory", "/missing", "--", "true")[0], 125)
+        self.assertEqual(self.map(b"1\n", "--name", "typo", "--", "true")[0], 0)
+        self.assertNotIn("(typo) keep failing", self.tool("status").stdout)
+
+    def test_no_process_outlives_its_task(self):
+        script = 'pgrep -cf "^sleep 777"; setsid sleep 777 >/dev/null 2>&1 & test $1 = 1 || timeout 600 sleep 777'
+        code, output, _ = self.map(numbers(3), "-j", "1", "--node", "node1", "--limit", "1", "--", "sh", "-c",
+                                   "sleep 0.1; " + script, "sh")
+        self.assertEqual((code, output), (124, b"0\n" * 3))
+
+    def test_a_node_in_standby_gets_no_further_input(self):
+        process = self.start("-j", "1", "--", "sh", "-c", "echo $MUSTER_JOB_NODE", "sh", data=b"1\n")
+        node = process.stdout.readline().decode().strip()
+        self.good("node", "standby", node)
+        self.addCleanup(self.good, "node", "online", node)
+        self.lab.wait(lambda: not self.lab.processes(node, "muster-task"), "the slot has left", 20)
+        self.assertNotIn(node.encode(), process.communicate(b"2\n", timeout=60)[0])
+        self.assertEqual(process.returncode, 0)
+
+    def test_a_task_that_runs_out_of_memory_fails(self):
+        code, output, errors = self.map(b"1\n200\n1\n", "-j", "1", "--need", "memory=50M", "--", "sh", "-c",
+                                        "dd if=/dev/zero of=/dev/null bs=$1M count=1 2>&-; echo $1", "sh")
+        self.last_outcome()
+        if "not enforced" in self.good("job", "show", str(self.jobs("--all")[-1]["id"])):
+            self.skipTest("no memory cgroup")
+        self.assertEqual((code, output), (137, b"1\n200\n1\n"))
+        self.assertRegex(errors, "task 2 .*out of memory.*\n.*1 of 3 tasks failed")
+
+    def test_a_sent_file_must_not_change(self):
+        self.lab.shell("node1", "echo old >/run/version")
+        process = self.start("-j", "1", "--exclude", "node1", "--send", "/run/version", "--", "sh", "-c",
+                             "cat version", "sh", data=b"1\n")
+        self.assertEqual(process.stdout.readline(), b"old\n")
+        self.lab.shell("node1", "echo new >/run/version")
+        node = self.jobs()[0]["runs"][0]["node"]
+        self.good("node", "standby", node)
+        self.addCleanup(self.good, "node", "online", node)
+        self.assertIn(b"has changed", process.stderr.readline())
+        self.assertEqual((process.communicate(timeout=60)[0], process.returncode), (b"", 1))
+
     def test_an_array_avoids_a_broken_node(self):
         job = self.good("job", "submit", "--name", "render", "--array", "1-24", "--retries", "1", "--", "sh", "-c",
                         '[ "$MUSTER_JOB_NODE" != remote1 ] && sleep 0.3 || ! echo broken').strip()

@@ -62,6 +62,20 @@ class AllOutput(LabTest):
         self.assertRegex(self.tool("job", "output", "--all", str(int(job) + 1)).stderr,
                          r"\.1: no output: cancelled.*\n.*\.2: not finished")
 
+    def test_a_full_disk_cuts_no_output_silently(self) -> None:
+        self.good("job", "wait", self.submit("1-1", "true", "--node", "node3"))
+        for size in "4k", "256k":
+            self.lab.shell("node3", f"mount -t tmpfs -o size={size} none /var/lib/muster/jobs")
+            try:
+                job = self.submit("1-1", "seq 100000", "--node", "node3")
+                done = self.tool("job", "output", "--all", "--follow", job)
+                self.assertEqual((done.returncode, done.stdout[:4]), (1, "1\n2\n"))
+                self.assertIn(f"could store only {len(done.stdout)} bytes", done.stderr)
+                self.assertIn("truncated", self.tool("job", "output", job).stderr)
+                self.assertIn("No space left", self.good("job", "show", job))
+            finally:
+                self.lab.shell("node3", "umount -l /var/lib/muster/jobs")
+
     def test_unfinished_tasks(self) -> None:
         job = self.submit("1-3", "echo $n; until test $n = 1 -o -e /run/go; do sleep 0.1; done",
                           "--node", "node1")

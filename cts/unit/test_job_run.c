@@ -16,12 +16,12 @@
 #include <unistd.h>
 
 #include "cts/unit/stage.h"
-#include "daemon/exec/exec_tree.h"
 #include "daemon/job/job_directory.h"
 #include "daemon/job/job_record.h"
 #include "daemon/job/job_run.h"
 #include "daemon/job/job_tidy.h"
 #include "daemon/job/job_usage.h"
+#include "sys/exec_tree.h"
 #include "sys/file_io.h"
 #include "sys/spawn.h"
 

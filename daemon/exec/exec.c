@@ -13,10 +13,10 @@
 #include "daemon/exec/agent_fence.h"
 #include "daemon/exec/agent_paths.h"
 #include "daemon/exec/exec_private.h"
-#include "daemon/exec/exec_tree.h"
 #include "daemon/exec/exit_watch.h"
 #include "model/health_check.h"
 #include "sys/clock.h"
+#include "sys/exec_tree.h"
 #include "sys/log.h"
 
 /* One command with its environment. */

@@ -17,7 +17,7 @@
 #include "base/attr.h"
 #include "daemon/exec/exec_child.h"
 #include "daemon/exec/exec_output.h"
-#include "daemon/exec/exec_tree.h"
+#include "sys/exec_tree.h"
 #include "sys/loop.h"
 #include "sys/spawn.h"
 

@@ -147,6 +147,10 @@ environment_make(const struct mu_job_command *command, struct mu_arena *arena)
         variable_set(&environment, "%s=%s", spec->environment[i].name, spec->environment[i].value);
     }
     job_variables_set(&environment, command->order);
+    if (command->order->kind == MU_JOB_KIND_MAP) {
+        variable_set(&environment, "%s=%s", MU_JOB_CGROUP_VARIABLE,
+                     command->confinement->memory_directory);
+    }
     variable_set(&environment, "%s=%s", MU_AGENT_MARKER_NAME, command->marker);
     return environment.variables;
 }

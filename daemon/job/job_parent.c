@@ -190,6 +190,7 @@ report_read(int fd, struct mu_job_result *result)
         (report.how == MU_JOB_REFUSED || report.how == MU_JOB_STOPPED)) {
         *result = (struct mu_job_result){
             .how = (enum mu_job_end_cause)report.how,
+            .rc = report.rc,
             .text = mu_arena_strndup(&self.run_arena, report.text,
                                      strnlen(report.text, sizeof(report.text)))};
     }
@@ -241,8 +242,15 @@ command_execute(int report_fd)
         enum mu_job_oom oom = mu_job_confine_check_oom_kill(&self.confinement);
 
         result.text = limits_describe(oom);
-        /* A script may go on after the kernel has killed the process that does its work. */
-        if (oom == MU_JOB_OOM_LIMIT && result.how == MU_JOB_EXITED && result.rc == 0) {
+        if (self.record.output_error != 0 && oom == MU_JOB_OOM_NONE) {
+            result.text =
+                mu_text_make(&self.run_arena, "the output is incomplete: cannot store it on %s: %s",
+                             self.order.node, strerror(self.record.output_error));
+        }
+        /* A script may go on after the kernel has killed the process that does its work. A
+         * slot has charged that to one of its tasks. */
+        if (oom == MU_JOB_OOM_LIMIT && self.order.kind != MU_JOB_KIND_MAP &&
+            result.how == MU_JOB_EXITED && result.rc == 0) {
             result.how = MU_JOB_SIGNALLED;
             result.rc = SIGKILL;
         }
@@ -321,6 +329,7 @@ order_execute(size_t size)
         return -EALREADY; /* The order is from a previous musterd, and has been overtaken. */
     }
     *header = (struct mu_job_record_header){.job = self.order.job, .uid = self.order.spec.uid};
+    self.record.output_error = 0;
     cgroup_path_record();
     rc = mu_job_record_claim(&self.record,
                              mu_job_directory_record_path(".", self.order.number, path));

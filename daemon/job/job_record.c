@@ -205,11 +205,14 @@ mu_job_record_append_output(struct mu_job_record *record, const char *data, size
 {
     uint64_t *offset = &record->header.output_size;
 
-    while (size > 0) {
+    while (size > 0 && record->output_error == 0) {
         ssize_t written = pwrite(record->fd, data, minimum(size, contiguous_size(*offset)),
                                  output_file_position(*offset));
 
         if (written <= 0) {
+            record->output_error = written < 0 ? errno : ENOSPC;
+            /* A size beyond the end of the file tells the readers. */
+            *offset += *offset < HEAD_SIZE + RING_KEPT_SIZE;
             break;
         }
         data += written;
@@ -265,6 +268,10 @@ stream_read(int fd, uint64_t *offset, void *buffer, size_t size)
         int64_t got;
 
         if (from >= total) {
+            return 0;
+        }
+        if (output_file_position(from) >= lseek(fd, 0, SEEK_END)) {
+            *offset = total;
             return 0;
         }
         if (from < HEAD_SIZE) {

@@ -45,6 +45,7 @@ struct mu_job_record_header {
 /* A record that this process has locked. */
 struct mu_job_record {
     int fd;
+    int output_error; /* Why the output was not stored to its end, as an errno; or 0. */
     struct mu_job_record_header header;
 };
 
@@ -55,7 +56,7 @@ MU_NODISCARD int mu_job_record_claim(struct mu_job_record *record, const char *p
 /* Stores record->header. Async-signal-safe. 0 or negative errno. */
 int mu_job_record_store_header(const struct mu_job_record *record);
 
-/* Appends output. If the disk is full, the output is discarded. */
+/* Appends output. After an error, such as a full disk, all further output is discarded. */
 void mu_job_record_append_output(struct mu_job_record *record, const char *data, size_t size);
 
 /* Returns the process that has locked the file at 'path', or 0. */
@@ -80,8 +81,8 @@ bool mu_job_record_is_acknowledged(const struct stat *status);
 int64_t mu_job_record_output_size(const char *path);
 
 /* Reads output from '*offset', which counts all that was printed. If those bytes are no longer
- * kept, '*offset' advances to the next that are. Returns the number of bytes at '*offset', 0 at
- * the present end, or negative errno. */
+ * kept, '*offset' advances to the next that are, also if the end was discarded. Returns the number
+ * of bytes at '*offset', 0 at the present end, or negative errno. */
 int64_t mu_job_record_read_output(const char *path, uint64_t *offset, void *buffer, size_t size);
 
 /* The same for readers that cannot skip, such as 0.2. They get the first 8 MiB and, once the run

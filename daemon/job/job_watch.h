@@ -7,9 +7,9 @@
  * Keeps the output, enforces the time limit, and terminates the run on request. The caller is a
  * subreaper and has no other children, so the run is over exactly when it has no child. */
 
-#include "daemon/exec/exec_tree.h"
 #include "daemon/job/job_record.h"
 #include "job/spec.h"
+#include "sys/exec_tree.h"
 
 struct mu_job_watch {
     const struct mu_job_order *order;

@@ -3,8 +3,14 @@
 
 #include <string.h>
 
-/* A command that is missing everywhere must fail soon, also among a thousand nodes. */
-enum { REFUSALS_MAX = 8 };
+#include "base/array.h"
+
+enum {
+    /* A command that is missing everywhere must fail soon, also among a thousand nodes. */
+    REFUSALS_MAX = 8,
+    MOVE_MS = 1000,
+    MOVE_PAUSE_MS = 30000, /* For one node; the tasks might fail anywhere. */
+};
 
 bool
 mu_dispatch_has_room(const struct mu_dispatch *dispatch)
@@ -41,6 +47,7 @@ mu_dispatch_take_task(struct mu_dispatch *dispatch, uint32_t node, bool may_adva
                       uint64_t *ret_task)
 {
     const struct mu_job_tally *tally = &dispatch->nodes[node].tally;
+    const bool must_wait = tally->streak > 0 && now_ms < dispatch->moving_until_ms;
     bool has_other = false;
 
     if (tally->streak > 0 || dispatch->again_count > 0) {
@@ -51,7 +58,7 @@ mu_dispatch_take_task(struct mu_dispatch *dispatch, uint32_t node, bool may_adva
             return false;
         }
     }
-    for (uint32_t i = 0; i < dispatch->again_count; i++) {
+    for (uint32_t i = 0; !must_wait && i < dispatch->again_count; i++) {
         *ret_task = dispatch->again[i];
         if (!has_other || dispatch->tasks[*ret_task % MU_DISPATCH_WINDOW].failed_node != node + 1) {
             dispatch->again_count--;
@@ -101,6 +108,21 @@ mu_dispatch_record_result(struct mu_dispatch *dispatch, uint64_t task, uint32_t 
         dispatch->again[dispatch->again_count++] = task;
     }
     return row->is_finished;
+}
+
+bool
+mu_dispatch_claim_move(struct mu_dispatch *dispatch, uint32_t node, int64_t now_ms)
+{
+    struct mu_dispatch_node *own = &dispatch->nodes[node];
+
+    if (own->tally.streak == 0 || now_ms < own->next_move_ms ||
+        MU_ANY(other, dispatch->nodes, MU_NODES_COUNT_MAX,
+               other->has_slots && other->tally.successes > 0 && other->tally.streak == 0)) {
+        return false;
+    }
+    own->next_move_ms = now_ms + MOVE_PAUSE_MS;
+    dispatch->moving_until_ms = now_ms + MOVE_MS;
+    return true;
 }
 
 bool

@@ -38,6 +38,7 @@ struct mu_dispatch_task {
 struct mu_dispatch_node {
     struct mu_job_tally tally;
     bool has_slots; /* The client sets it. */
+    int64_t next_move_ms;
 };
 
 /* Starts zeroed, except for the two options. */
@@ -47,6 +48,7 @@ struct mu_dispatch {
     uint64_t first; /* The oldest task that is not released. */
     uint64_t next;  /* The first that has never run. */
     uint64_t end;   /* The number of tasks so far; the client adds to it while there is room. */
+    int64_t moving_until_ms; /* Repeated runs wait for a slot that is on its way. */
     uint32_t again_count;
     uint64_t again[MU_DISPATCH_WINDOW]; /* Tasks that wait for another run. */
     struct mu_dispatch_task tasks[MU_DISPATCH_WINDOW];
@@ -63,6 +65,10 @@ bool mu_dispatch_take_task(struct mu_dispatch *dispatch, uint32_t node, bool may
 /* Returns whether the task has finished; otherwise it runs again. */
 bool mu_dispatch_record_result(struct mu_dispatch *dispatch, uint64_t task, uint32_t node,
                                enum mu_dispatch_result result, int64_t now_ms);
+
+/* Returns whether a slot that has just finished a task on 'node' must ask for another node, because
+ * no slot is on one that is known to work. */
+bool mu_dispatch_claim_move(struct mu_dispatch *dispatch, uint32_t node, int64_t now_ms);
 
 /* Returns whether task 'first' has finished. The client then prints and releases it. */
 bool mu_dispatch_is_first_finished(const struct mu_dispatch *dispatch);

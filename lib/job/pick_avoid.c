@@ -39,7 +39,7 @@ mu_pick_avoid_failing_hosts(const struct mu_pick *pick, struct mu_pick_turn *tur
 
     turn->suspects = mu_job_failures_find_group(&pick->failures, job);
     turn->failed_nodes_count = 0;
-    if (turn->suspects && job->kind == MU_JOB_KIND_ARRAY) {
+    if (turn->suspects) {
         turn->failed_nodes_count = mu_job_failures_list_failed_nodes(
             &pick->failures, job->id,
             mu_job_nth_ready_task(job, pick->context->wall_ms, turn->granted), turn->failed_nodes);
@@ -70,7 +70,9 @@ mu_pick_relax_avoidance(const struct mu_pick *pick, struct mu_pick_turn *turn)
         if (mu_pick_is_host_avoided(pick, host, turn)) {
             has_avoided = true;
         } else if (tally) {
-            has_retry_host |= host_runs_job(host, turn->job);
+            /* The slots of a map do not end, so a retry could wait for ever. */
+            has_retry_host |=
+                turn->job->kind == MU_JOB_KIND_ARRAY && host_runs_job(host, turn->job);
             has_working_host |= tally->running > 0 || tally->successes > 0;
         }
     }

@@ -21,6 +21,7 @@
  * 64 hexadecimal digits. */
 #define MU_JOB_KEY_VARIABLE "MUSTER_JOB_KEY"
 /* The supervisor sets these for muster-task. Lists are separated by commas. */
+#define MU_JOB_CGROUP_VARIABLE "MUSTER_JOB_CGROUP" /* Of a slot, for memory. */
 #define MU_JOB_RUN_VARIABLE "MUSTER_JOB_RUN"
 #define MU_JOB_CPUS_VARIABLE "MUSTER_JOB_CPUS"
 #define MU_JOB_NODES_VARIABLE "MUSTER_JOB_NODES"
@@ -77,7 +78,8 @@ struct mu_job_result {
  * not the result of the run. */
 struct mu_job_report {
     int32_t how; /* MU_JOB_REFUSED or MU_JOB_STOPPED. */
-    char text[252];
+    int32_t rc;  /* Not 0: a slot leaves because tasks have failed on its node. */
+    char text[248];
 };
 
 /* Visit a record; see archive.h. */

@@ -77,13 +77,14 @@ is_success(const struct mu_job_end *end)
     return end->how == MU_JOB_EXITED && end->rc == 0;
 }
 
-/* The result of a wide job says nothing about one of its nodes. A slot of a map is refused if its
- * node cannot do the work, and otherwise ends as the whole map does. */
+/* The result of a wide job says nothing about one of its nodes. A slot of a map has a status with
+ * a refusal or a stop if its client blames the node, and otherwise ends as the whole map does. */
 static bool
 is_node_failure(const struct mu_job *job, const struct mu_job_end *end)
 {
     if (job->kind != MU_JOB_KIND_ARRAY) {
-        return job->kind == MU_JOB_KIND_MAP && end->how == MU_JOB_REFUSED;
+        return job->kind == MU_JOB_KIND_MAP && end->rc != 0 &&
+               (end->how == MU_JOB_REFUSED || end->how == MU_JOB_STOPPED);
     }
     return !is_success(end) && end->how != MU_JOB_REFUSED && end->how != MU_JOB_STOPPED &&
            end->how != MU_JOB_LOST;
@@ -157,7 +158,8 @@ result_count(struct mu_job_group *group, const struct mu_job *job, const struct 
 {
     struct mu_job_node_results *node;
 
-    if (job->kind == MU_JOB_KIND_WIDE || (!is_success(end) && !is_node_failure(job, end))) {
+    if (job->kind == MU_JOB_KIND_WIDE || end->how == MU_JOB_STOPPED ||
+        (!is_success(end) && !is_node_failure(job, end))) {
         return;
     }
     node = node_results_get(group, end->node_id, arena);

@@ -75,6 +75,15 @@ mu_job_context_is_in_maintenance(const struct mu_state *state, const struct mu_s
 }
 
 bool
+mu_job_context_is_node_draining(const struct mu_state *state, uint32_t node_id)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, node_id);
+
+    return node && (mu_safety_is_said_of(state, node, "standby") ||
+                    mu_job_context_is_in_maintenance(state, node));
+}
+
+bool
 mu_job_context_has_entry(const struct mu_state *state, enum mu_job_entry_type type,
                          uint32_t node_id)
 {

@@ -37,6 +37,9 @@ bool mu_job_context_is_job_host(const struct mu_state *state, uint32_t node_id);
 bool mu_job_context_is_in_maintenance(const struct mu_state *state,
                                       const struct mu_state_node *node);
 
+/* Returns whether the node starts no new work because of standby or maintenance. */
+bool mu_job_context_is_node_draining(const struct mu_state *state, uint32_t node_id);
+
 /* Returns whether an entry of 'type' about a node waits to be stored. */
 bool mu_job_context_has_entry(const struct mu_state *state, enum mu_job_entry_type type,
                               uint32_t node_id);

@@ -60,14 +60,20 @@ running_tasks_add(const struct view *view, const struct mu_job *job, json_t *row
         uint32_t index = run->job == job->id ? mu_job_task_index(job, run->part) : 0;
 
         if (run->job == job->id && index >= first && index <= last) {
-            (void)json_array_append_new(
-                json_object_get(row, "runs"),
+            json_t *one =
                 json_pack("{s:I, s:I, s:s?, s:o, s:I, s:b, s:b}", "part", (json_int_t)index, "run",
                           (json_int_t)run->number, "node", mu_show_node(view->state, run->node_id),
                           "since", mu_show_time(run->granted_ms), "tries", (json_int_t)run->tries,
                           "stopping", run->stop != MU_JOB_STOP_NONE, "finished",
                           view->why_unstored && view->call->core &&
-                              mu_core_has_run_ended(view->call->core, run)));
+                              mu_core_has_run_ended(view->call->core, run));
+
+            if (job->kind == MU_JOB_KIND_MAP) {
+                mu_field_set(
+                    one, "draining",
+                    json_boolean(mu_job_context_is_node_draining(view->state, run->node_id)));
+            }
+            (void)json_array_append_new(json_object_get(row, "runs"), one);
         }
     }
 }

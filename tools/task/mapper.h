@@ -9,6 +9,7 @@
  * that slot, so never twice at once. The event loop does not wait for the reader of the output. */
 
 #include <jansson.h>
+#include <time.h>
 
 #include "base/index.h"
 #include "client/connection.h"
@@ -26,7 +27,13 @@ enum {
     MU_MAPPER_CAUSE_SIZE = 128,
 };
 
-enum mu_mapper_end { MU_MAPPER_EXITED, MU_MAPPER_LATE, MU_MAPPER_LOST, MU_MAPPER_OVERSIZED };
+enum mu_mapper_end {
+    MU_MAPPER_EXITED,
+    MU_MAPPER_OUT_OF_MEMORY,
+    MU_MAPPER_LATE,
+    MU_MAPPER_LOST,
+    MU_MAPPER_OVERSIZED
+};
 
 struct mu_mapper_task {
     /* Nothing of this or a later task is before these offsets in the spools. */
@@ -45,6 +52,7 @@ struct mu_mapper_file {
     int fd;
     int64_t mode;
     int64_t size;
+    struct timespec modified;
 };
 
 enum mu_mapper_slot_state {
@@ -63,6 +71,7 @@ struct mu_mapper_slot {
     uint64_t run; /* 0: not known yet. */
     uint32_t node;
     int64_t started_ms;
+    bool is_draining;   /* Its node takes no new work. */
     size_t files_count; /* That it has received. */
     uint64_t task;
     struct mu_spool_cursor cursor; /* In the input of its task; 'offset' also in a file. */

@@ -123,6 +123,7 @@ file_open(struct mu_mapper_file *file, const char *path)
     }
     file->mode = (status.st_mode & S_IXUSR) ? S_IRWXU : S_IRUSR | S_IWUSR;
     file->size = status.st_size;
+    file->modified = status.st_mtim;
     return true;
 }
 

@@ -148,6 +148,7 @@ failure_report(struct mu_mapper *mapper, const struct mu_mapper_task *task)
 {
     static const char *const causes[] = {
         [MU_MAPPER_EXITED] = "",
+        [MU_MAPPER_OUT_OF_MEMORY] = ": out of memory; reserve more with --need memory=MIB",
         [MU_MAPPER_LATE] = ": it has exceeded --limit",
         [MU_MAPPER_LOST] = ": it was interrupted there, and may not run again",
         [MU_MAPPER_OVERSIZED] =

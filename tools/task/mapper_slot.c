@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/field.h"
@@ -167,12 +168,19 @@ idle_slot_serve(struct mu_mapper_slot *slot, bool has_worked)
     struct mu_mapper *mapper = slot->mapper;
     const int64_t now_ms = mu_clock_now().ms;
     const bool is_old = now_ms - slot->started_ms >= MU_TASK_SLOT_MS;
+    const bool has_work_left =
+        !mapper->is_input_done || mapper->finished_count < mapper->dispatch.end;
     const uint64_t fresh = mapper->dispatch.next;
 
     if (mapper->is_closing) {
         slot_close(slot, mu_dispatch_is_node_broken(&mapper->dispatch, slot->node)
                              ? MU_TASK_CLOSE_REFUSE
                              : MU_TASK_CLOSE_DONE);
+    } else if (slot->is_draining && has_work_left) {
+        slot_close(slot, MU_TASK_CLOSE_YIELD);
+    } else if (has_worked && has_work_left &&
+               mu_dispatch_claim_move(&mapper->dispatch, slot->node, now_ms)) {
+        slot_close(slot, MU_TASK_CLOSE_MOVE);
     } else if (slot->files_count < mapper->files_count) {
         file_start(slot);
     } else if (!(is_old && has_worked) &&
@@ -184,8 +192,7 @@ idle_slot_serve(struct mu_mapper_slot *slot, bool has_worked)
             mu_mapper_get_task(mapper, fresh)->output_start = mapper->outputs.size;
         }
         task_start(slot);
-    } else if (is_old &&
-               (!mapper->is_input_done || mapper->finished_count < mapper->dispatch.end)) {
+    } else if (is_old && has_work_left) {
         slot_close(slot, MU_TASK_CLOSE_YIELD);
     }
 }
@@ -201,6 +208,17 @@ mu_mapper_serve_slots(struct mu_mapper *mapper)
     }
 }
 
+/* Each new slot reads the file again, and all tasks must get the same version. */
+static bool
+file_has_changed(const struct mu_mapper_file *file)
+{
+    struct stat status;
+
+    return fstat(file->fd, &status) < 0 || status.st_size != file->size ||
+           status.st_mtim.tv_sec != file->modified.tv_sec ||
+           status.st_mtim.tv_nsec != file->modified.tv_nsec;
+}
+
 static bool
 file_read(const struct mu_mapper_file *file, struct mu_spool_cursor *cursor, size_t *size)
 {
@@ -209,7 +227,7 @@ file_read(const struct mu_mapper_file *file, struct mu_spool_cursor *cursor, siz
 
     *size = count > 0 ? (size_t)count : 0;
     cursor->offset += *size;
-    if (count < 0 || (count == 0 && cursor->offset != (uint64_t)file->size)) {
+    if (count < 0 || (count == 0 && file_has_changed(file))) {
         mu_mapper_warn("cannot send \"%s\": %s", file->name,
                        count < 0 ? strerror(error) : "it has changed while the map runs");
         return false;
@@ -262,7 +280,9 @@ exit_receive(struct mu_mapper_slot *slot, const struct mu_task_frame *frame)
     if (is_task) {
         struct mu_mapper_task *task = mu_mapper_get_task(slot->mapper, slot->task);
 
-        task->end = frame->number == MU_TASK_TIMED_OUT ? MU_MAPPER_LATE : MU_MAPPER_EXITED;
+        task->end = frame->number == MU_TASK_TIMED_OUT       ? MU_MAPPER_LATE
+                    : frame->number == MU_TASK_OUT_OF_MEMORY ? MU_MAPPER_OUT_OF_MEMORY
+                                                             : MU_MAPPER_EXITED;
         task->status = (int)(frame->value & 0xff);
         task_finish(slot, frame->number == MU_TASK_NOT_STARTED ? MU_DISPATCH_NOT_STARTED
                           : task->status != 0                  ? MU_DISPATCH_FAILED
@@ -381,6 +401,7 @@ mu_mapper_update_slots(struct mu_mapper *mapper, const json_t *runs)
 {
     struct mu_arena scratch;
     struct mu_map nodes; /* By run, counted from 1. */
+    bool is_draining[MU_NODES_COUNT_MAX] = {false};
     struct mu_mapper_slot *next;
 
     mu_arena_init(&scratch, SCRATCH_SIZE_MAX);
@@ -394,12 +415,14 @@ mu_mapper_update_slots(struct mu_mapper *mapper, const json_t *runs)
         const uint32_t node = node_number(mapper, name ? name : "a removed node");
 
         mapper->dispatch.nodes[node].has_slots = true;
+        is_draining[node] = mu_field_is_true(run, "draining");
         *mu_map_at(&nodes, (uint64_t)mu_field_number(run, "run")) = node + 1;
     }
     for (struct mu_mapper_slot *slot = mapper->slots; slot; slot = next) {
         const uint32_t node = mu_map_find(&nodes, slot->run);
 
         next = slot->next;
+        slot->is_draining = node > 0 && is_draining[node - 1];
         /* A new slot can be ahead of this node's table. */
         if (slot->state == MU_MAPPER_SLOT_NEW && node > 0) {
             slot->node = node - 1;

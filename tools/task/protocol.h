@@ -49,11 +49,12 @@ enum mu_task_frame_type {
     MU_TASK_FRAME_TYPES_COUNT,
 };
 
-enum mu_task_exit { MU_TASK_EXITED, MU_TASK_NOT_STARTED, MU_TASK_TIMED_OUT };
+enum mu_task_exit { MU_TASK_EXITED, MU_TASK_NOT_STARTED, MU_TASK_TIMED_OUT, MU_TASK_OUT_OF_MEMORY };
 
 enum mu_task_close {
     MU_TASK_CLOSE_DONE,
     MU_TASK_CLOSE_YIELD,  /* The slot is requeued, so that other jobs get their turn. */
+    MU_TASK_CLOSE_MOVE,   /* The same, but for another node if one is free. */
     MU_TASK_CLOSE_REFUSE, /* Tasks keep failing on its node. */
 };
 

@@ -14,8 +14,12 @@
 #include "base/errbuf.h"
 #include "base/text.h"
 #include "job/job.h"
+#include "model/agent_env.h"
+#include "sys/cgroup.h"
 #include "sys/clock.h"
+#include "sys/exec_tree.h"
 #include "sys/spawn.h"
+#include "tools/task/task.h"
 
 enum {
     PATIENCE_MS = 10000, /* From SIGTERM to SIGKILL. */
@@ -164,11 +168,56 @@ output_forward(struct command *command, int index)
                                        .data = {data, (size_t)count}});
 }
 
+/* Also reaches those that have left the process group, as under timeout(1) or setsid(1). */
+static void
+descendants_signal(int signal_number)
+{
+    struct mu_exec_tree tree = {.leader = -1,
+                                .marker = mu_task_get_text(MU_AGENT_MARKER_NAME),
+                                .is_leader_gone = true,
+                                .has_adopted = true};
+
+    (void)!mu_exec_tree_start_ticks(getpid(), &tree.start_ticks);
+    if (signal_number == SIGKILL) {
+        (void)mu_exec_tree_kill(&tree);
+    } else {
+        mu_exec_tree_term_all(&tree);
+    }
+}
+
+static void
+leftovers_kill(void)
+{
+    pid_t pid;
+
+    while ((pid = waitpid(-1, NULL, WNOHANG)) > 0) {
+    }
+    if (pid == 0) {
+        descendants_signal(SIGKILL);
+    }
+}
+
+static int64_t
+oom_kills_count(const char *cgroup)
+{
+    int64_t count = 0;
+
+    if (cgroup && mu_cgroup_read_counter(cgroup, "memory.events", "oom_kill", &count) < 0) {
+        (void)!mu_cgroup_read_counter(cgroup, "memory.oom_control", "oom_kill", &count);
+    }
+    return count;
+}
+
 static void
 limit_enforce(struct command *command)
 {
-    if (command->is_late || !is_terminated) {
-        (void)kill(-command->pid, command->is_late ? SIGKILL : SIGTERM);
+    /* The supervisor sends its SIGTERM to all processes. */
+    const int signal_number = command->is_late ? SIGKILL : is_terminated ? 0 : SIGTERM;
+
+    if (command->relay->kills_leftovers && signal_number != 0) {
+        descendants_signal(signal_number);
+    } else {
+        (void)kill(-command->pid, signal_number);
     }
     command->deadline_ms = mu_clock_now().ms + PATIENCE_MS;
     if (command->is_late) { /* A process outside of the group can hold them. */
@@ -244,6 +293,7 @@ mu_task_relay_run(const struct mu_task_relay *relay)
         .relay = relay,
         .deadline_ms = relay->limit_ms > 0 ? mu_clock_now().ms + relay->limit_ms : INT64_MAX};
     struct mu_task_frame end = {.type = MU_TASK_EXIT, .number = MU_TASK_EXITED};
+    const int64_t oom_kills = oom_kills_count(relay->cgroup);
     bool is_open = true;
 
     for (int i = 0; i < FDS_COUNT; i++) {
@@ -266,16 +316,23 @@ mu_task_relay_run(const struct mu_task_relay *relay)
         is_open &= events_handle(&command);
     }
     /* The command is not reaped yet, so the ID of its group cannot have been reused. */
-    if (command.pid > 0 && (!is_open || relay->kills_leftovers)) {
+    if (command.pid > 0 && !is_open) {
         (void)kill(-command.pid, SIGKILL);
     }
     end.value = mu_task_relay_exit_status(mu_spawn_wait(command.pid, MU_SPAWN_NO_TIMEOUT));
     for (int i = INPUT; i <= PROCESS; i++) {
         descriptor_close(&command, i);
     }
+    if (relay->kills_leftovers) {
+        leftovers_kill();
+    }
     if (command.is_late) {
         end.number = MU_TASK_TIMED_OUT;
         end.value = MU_JOB_STATUS_LATE;
+    } else if (oom_kills_count(relay->cgroup) > oom_kills) {
+        /* A script may go on after the kernel has killed the process that does its work. */
+        end.number = MU_TASK_OUT_OF_MEMORY;
+        end.value = end.value != 0 ? end.value : MU_JOB_STATUS_SIGNAL + SIGKILL;
     }
     return is_open && mu_task_channel_send(relay->channel, &end);
 }

@@ -13,8 +13,10 @@ struct mu_task_relay {
     struct mu_task_channel *channel;
     const char *const *argv;
     bool has_input;
-    bool kills_leftovers; /* What remains of the command's process group. */
-    int64_t limit_ms;     /* 0: none. */
+    /* This process is a subreaper without other children. All descendants end with the command. */
+    bool kills_leftovers;
+    const char *cgroup; /* In which an OOM kill is the command's; or null. */
+    int64_t limit_ms;   /* 0: none. */
 };
 
 /* Makes SIGTERM end the connection instead of this process. The supervisor signals the command too;

@@ -150,5 +150,9 @@ main(int argc, char **argv)
     }
     (void)signal(SIGPIPE, SIG_DFL);
     session.node = argv[first];
+    if (argc > first + 2 && strcmp(argv[first + 1], "-n") == 0) { /* The order of rsh(1) on BSD. */
+        session.has_input = false;
+        first++;
+    }
     return command_run(&task, &session, argv + first + 1);
 }

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -33,6 +34,7 @@ struct slot {
     struct mu_task *task;
     struct mu_task_channel *channel;
     struct mu_arena scratch;
+    const char *cgroup;       /* Or null. */
     char directory[PATH_MAX]; /* For the files that the client sends; empty until the first. */
 };
 
@@ -61,6 +63,7 @@ task_run(struct slot *slot, const struct mu_task_frame *frame)
         .argv = mu_placeholder_expand_command(slot->task->command, &values, &slot->scratch),
         .has_input = has_input,
         .kills_leftovers = true,
+        .cgroup = slot->cgroup,
         .limit_ms = frame->value});
     mu_arena_reset(&slot->scratch);
     return is_open ? CONTINUE : connection_loss_report(slot);
@@ -121,7 +124,11 @@ file_receive(struct slot *slot, const struct mu_task_frame *header)
 static int
 close_handle(const struct slot *slot, const struct mu_task_frame *frame)
 {
+    slot->task->has_failed = frame->value >= MU_TASK_CLOSE_MOVE;
     switch ((enum mu_task_close)frame->value) {
+    case MU_TASK_CLOSE_MOVE:
+        return mu_task_report(slot->task, MU_JOB_STOPPED, "a task has failed with %.*s",
+                              (int)frame->data.size, (const char *)frame->data.data);
     case MU_TASK_CLOSE_DONE:
         return (int)(frame->number & 0xff);
     case MU_TASK_CLOSE_REFUSE:
@@ -201,6 +208,11 @@ mu_task_run_slot(struct mu_task *task)
     }
     mu_arena_init(&slot.scratch, SCRATCH_SIZE_MAX);
     mu_task_relay_catch_termination(slot.channel);
+    (void)prctl(PR_SET_CHILD_SUBREAPER, 1);
+    if (*mu_task_get_text(MU_JOB_CGROUP_VARIABLE)) {
+        slot.cgroup = mu_arena_strdup(&task->arena, mu_task_get_text(MU_JOB_CGROUP_VARIABLE));
+    }
+    (void)unsetenv(MU_JOB_CGROUP_VARIABLE);
     /* They describe the slots, not the tasks. */
     (void)unsetenv("MUSTER_JOB_PARTS");
     (void)unsetenv("MUSTER_JOB_TRY");

@@ -53,7 +53,7 @@ mu_task_get_list(struct mu_task *task, const char *name, const char *separators,
 int
 mu_task_report(const struct mu_task *task, enum mu_job_end_cause how, const char *format, ...)
 {
-    struct mu_job_report report = {.how = (int32_t)how};
+    struct mu_job_report report = {.how = (int32_t)how, .rc = task->has_failed};
     va_list args;
 
     va_start(args, format);

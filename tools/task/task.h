@@ -14,7 +14,8 @@ struct mu_task {
     struct mu_arena arena;
     struct mu_tls_key key;
     const char *const *command;
-    int report_fd; /* See struct mu_job_report. */
+    bool has_failed; /* A slot that leaves its node because tasks have failed there. */
+    int report_fd;   /* See struct mu_job_report. */
 };
 
 /* Returns false outside of a job that has a key. */

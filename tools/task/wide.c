@@ -257,8 +257,10 @@ command_run(struct mu_task *task, const char *const *nodes, size_t count)
         files.rlim_max - files.rlim_cur > count ? files.rlim_cur + count : files.rlim_max;
     (void)setrlimit(RLIMIT_NOFILE, &files);
     fds[0].events = POLLIN;
-    pid = mu_spawn_start(&(struct mu_spawn){.argv = task->command, .options.resets_signals = true},
-                         &fds[0].fd);
+    pid = mu_spawn_start(
+        &(struct mu_spawn){.argv = task->command,
+                           .options = {.resets_signals = true, .group = MU_SPAWN_NEW_GROUP}},
+        &fds[0].fd);
     if (pid < 0) {
         (void)dprintf(STDERR_FILENO, "%s: %s on %s\n", task->command[0],
                       pid == -ENOENT ? "command not found" : strerror(-pid), nodes[0]);

@@ -53,6 +53,14 @@ matches_option_name(const char *word, const char *name)
     return name && strlen(name) == length && strncmp(name, word, length) == 0;
 }
 
+/* As in "-j4". */
+static bool
+has_attached_number(const char *word, const struct mu_tool_option *option)
+{
+    return option->kind == MU_ARGUMENT_NUMBER && option->letter &&
+           strncmp(word, option->letter, 2) == 0 && isdigit((unsigned char)word[2]);
+}
+
 const struct mu_tool_option *
 mu_arguments_find_declaration(const struct mu_tool_option *options, const char *word)
 {
@@ -61,7 +69,7 @@ mu_arguments_find_declaration(const struct mu_tool_option *options, const char *
         bool is_letter = matches_option_name(word, one->letter) &&
                          (options != mu_arguments_common || !strchr(word, '='));
 
-        if (is_letter || matches_option_name(word, one->name)) {
+        if (is_letter || matches_option_name(word, one->name) || has_attached_number(word, one)) {
             return one;
         }
     }
@@ -118,7 +126,9 @@ option_record(struct mu_tool *tool, const struct mu_tool_option *option, char **
     bool is_on = false;
 
     *given = (struct mu_tool_given){.option = option};
-    if (option->kind != MU_ARGUMENT_FLAG) {
+    if (has_attached_number(argv[*at], option)) {
+        given->text = argv[*at] + 2;
+    } else if (option->kind != MU_ARGUMENT_FLAG) {
         given->text = equals ? equals + 1 : *at + 1 < end ? argv[++*at] : NULL;
     } else if (equals && (mu_text_parse_bool(equals + 1, &is_on) || !is_on)) {
         given->text = equals + 1; /* For values_convert() to refuse; 0.2 obeys "--yes=true". */

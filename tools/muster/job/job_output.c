@@ -232,6 +232,12 @@ chunk_print(struct reader *reader, int64_t *ret_size)
         }
         emit_output(reader, digits);
         reader->offset += *ret_size;
+    } else if (mu_field_number(facts, "offset") > reader->offset) {
+        mu_tool_warn(
+            reader->tool,
+            "the output is truncated: its node could not store the rest; run \"muster job show %s\"",
+            task_name(reader));
+        reader->offset = mu_field_number(facts, "offset");
     }
     json_decref(answer.result);
     if (!code && ferror(stdout)) {

@@ -17,7 +17,8 @@ enum {
     PAUSE_FIRST_MS = 100, /* Between two checks; doubles while no task is printed. */
     PAUSE_LAST_MS = 1000,
     ANSWER_MS = 30000,
-    /* Far below the size of any chunk: a first chunk of fewer bytes is the whole output. */
+    /* Far below the size of any chunk: a first chunk of fewer bytes is the whole output, unless
+     * the run has reported a problem. */
     SHORT_OUTPUT_SIZE = 4096,
     PROBLEM_SIZE = 512,
 };
@@ -315,7 +316,13 @@ chunk_print(struct reader *reader, const json_t *result, int64_t *offset)
         problem_add(reader, text);
         return false;
     }
-    if (start > *offset) {
+    if (start > *offset && size == 0) {
+        mu_text_format(text, sizeof(text),
+                       "output is truncated: its node could store only %" PRId64
+                       " bytes; run \"muster job show %" PRIu64 "\"",
+                       *offset, reader->id);
+        problem_add(reader, text);
+    } else if (start > *offset) {
         mu_text_format(text, sizeof(text),
                        "output is truncated: %" PRId64 " bytes are missing at offset %" PRId64
                        "; submit jobs with so much output with --output FILE",
@@ -325,7 +332,7 @@ chunk_print(struct reader *reader, const json_t *result, int64_t *offset)
     }
     mu_job_output_write(reader->tool, mu_field_text(facts, "data"));
     *offset += size;
-    return size > 0 && *offset >= SHORT_OUTPUT_SIZE;
+    return size > 0;
 }
 
 static json_t *
@@ -355,7 +362,8 @@ run_print(struct reader *reader, const json_t *end)
 
         code = request_send(reader, chunk_request_make(reader, end, offset), &answer);
         if (answer.result) {
-            has_more = chunk_print(reader, answer.result, &offset);
+            has_more = chunk_print(reader, answer.result, &offset) &&
+                       (offset >= SHORT_OUTPUT_SIZE || mu_field_text(end, "text"));
             json_decref(answer.result);
         } else if (answer.error == -EACCES) {
             code = mu_tool_fail(reader->tool, "%s", answer.text);

@@ -325,10 +325,11 @@ system_file_check(const struct crontab *crontab, const char *path, const mu_impo
         realpath(mu_text_make(crontab->arena, "%.*s.", (int)(name - path), path), NULL);
     bool is_in_cron_d = directory && strcmp(basename_of(directory), "cron.d") == 0;
     const struct mu_import_line *last = lines->count > 0 ? &lines->items[lines->count - 1] : NULL;
+    bool is_main = directory && strcmp(directory, "/etc") == 0 && strcmp(name, "crontab") == 0;
     struct stat status;
 
     free(directory);
-    if (!is_in_cron_d || strcmp(path, "-") == 0 || !last || stat(path, &status) < 0) {
+    if (!(is_in_cron_d || is_main) || strcmp(path, "-") == 0 || !last || stat(path, &status) < 0) {
         return;
     }
     if (name[strspn(name, allowed)]) {

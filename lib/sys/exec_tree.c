@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "daemon/exec/exec_tree.h"
+#include "sys/exec_tree.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -255,7 +255,16 @@ mu_exec_tree_term_all(const struct mu_exec_tree *tree)
 
     if (scan_read(&scan, tree->start_ticks) == 0) {
         scan_mark(&scan, tree);
-        (void)scan_signal(&scan, SIGTERM);
+        /* The leader first, or it could take the death of a child for a result. */
+        for (int is_leader = 1; is_leader >= 0; is_leader--) {
+            for (size_t i = 0; i < scan.count; i++) {
+                const struct process *process = &scan.processes[i];
+
+                if (process->is_member && (process->pid == tree->leader) == is_leader) {
+                    process_signal(process, SIGTERM);
+                }
+            }
+        }
         (void)scan_signal(&scan, SIGCONT);
     }
     scan_done(&scan);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_DAEMON_EXEC_EXEC_TREE_H
-#define MU_DAEMON_EXEC_EXEC_TREE_H
+#ifndef MU_SYS_EXEC_TREE_H
+#define MU_SYS_EXEC_TREE_H
 
 /* Exec tree: which processes belong to an operation, and how do all of them
  * end?
@@ -45,4 +45,4 @@ int mu_exec_tree_kill(const struct mu_exec_tree *tree);
 bool mu_exec_tree_is_leader(pid_t pid, const char *marker,
                             uint64_t *ret_start_ticks);
 
-#endif /* MU_DAEMON_EXEC_EXEC_TREE_H */
+#endif /* MU_SYS_EXEC_TREE_H */
