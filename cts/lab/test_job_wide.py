@@ -17,7 +17,7 @@ LIBRARIES = "mpich", "openmpi"
 LEFTOVERS = "mpirun|hydra|orted|prted|/opt/sum|muster-task|muster-rsh|^sleep"
 
 
-class WideJobs(LabTest):
+class WideTest(LabTest):
     @classmethod
     def make_lab(cls):
         return Lab(1, remote=3, token_ms=3000)
@@ -50,13 +50,11 @@ class WideJobs(LabTest):
         self.assertEqual([node for node in self.everywhere
                           if self.lab.node(node)["ready"] and self.lab.processes(node, LEFTOVERS)], [])
 
-    def test_mpirun_uses_the_reserved_cpus(self):
-        for library in LIBRARIES:
-            job = self.submit("--nodes", "2", "--need", "cpu=2", "--exclude", "node1,remote2", "--",
-                              f"mpirun.{library}", "sh", "-c", "echo $(hostname) $(id -un)")
-            self.good("job", "wait", "--timeout", "60", job)
-            self.assertEqual(sorted(self.output(job).splitlines()), ["remote1 ann"] * 2 + ["remote3 ann"] * 2)
-            self.assert_nothing_is_left()
+
+class Losses(WideTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(1, remote=4, token_ms=3000)
 
     def test_an_mpi_program_outlasts_the_loss_of_a_node(self):
         # Once the node of mpirun, and once another.
@@ -76,8 +74,16 @@ class WideJobs(LabTest):
             self.assertIn("2 ranks: 500000500000\n", self.output(job))
             self.assertIn((victim, "lost"), [(end["node"], end["how"]) for end in self.show(job)["ends"]])
             self.assert_nothing_is_left()
-            self.lab.boot(victim)
-            self.lab.wait_remotes()
+
+
+class WideJobs(WideTest):
+    def test_mpirun_uses_the_reserved_cpus(self):
+        for library in LIBRARIES:
+            job = self.submit("--nodes", "2", "--need", "cpu=2", "--exclude", "node1,remote2", "--",
+                              f"mpirun.{library}", "sh", "-c", "echo $(hostname) $(id -un)")
+            self.good("job", "wait", "--timeout", "60", job)
+            self.assertEqual(sorted(self.output(job).splitlines()), ["remote1 ann"] * 2 + ["remote3 ann"] * 2)
+            self.assert_nothing_is_left()
 
     def test_the_launcher_reaches_only_the_nodes_of_the_job(self):
         job = self.submit("--nodes", "2", "--exclude", "remote2,remote3", "--", "sh", "-c", """

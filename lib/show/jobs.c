@@ -69,9 +69,9 @@ running_tasks_add(const struct view *view, const struct mu_job *job, json_t *row
                               mu_core_has_run_ended(view->call->core, run));
 
             if (job->kind == MU_JOB_KIND_MAP) {
-                mu_field_set(
-                    one, "draining",
-                    json_boolean(mu_job_context_is_node_draining(view->state, run->node_id)));
+                mu_field_set(one, "draining",
+                             json_boolean(job->is_held || mu_job_context_is_node_draining(
+                                                              view->state, run->node_id)));
             }
             (void)json_array_append_new(json_object_get(row, "runs"), one);
         }

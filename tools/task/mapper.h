@@ -71,7 +71,7 @@ struct mu_mapper_slot {
     uint64_t run; /* 0: not known yet. */
     uint32_t node;
     int64_t started_ms;
-    bool is_draining;   /* Its node takes no new work. */
+    bool is_draining;   /* It must start no further task. */
     size_t files_count; /* That it has received. */
     uint64_t task;
     struct mu_spool_cursor cursor; /* In the input of its task; 'offset' also in a file. */
