@@ -103,6 +103,29 @@ class AllOutput(LabTest):
         self.assertEqual(done.returncode, 1)
         self.assertIn('"/run/o"', done.stderr)
 
+    def test_lost_output_is_recomputed(self) -> None:
+        job = self.submit("1-300", "echo $n; echo $n >>/run/recomputed")
+        self.good("job", "wait", job)
+        once = self.submit("1-2", "true", "--once")
+        self.assertIn("at most once", self.tool("job", "output", "--all", "--recompute", once).stderr)
+        # What a power loss can leave of a file.
+        self.lab.shell("node2", "find /var/lib/muster/jobs -type f -size +1024c -size -1030c | xargs truncate -s 0")
+        self.assertIn('not found on node "node2"', self.tool("job", "output", "--all", job).stderr)
+        self.lab.stop_daemon("node3")
+        try:
+            self.lab.wait(lambda: "node3" not in self.lab.online("node1"), "node3 is offline")
+            expected = "".join(f"{n}\n" for n in range(1, 301))
+            done = self.done("job", "output", "--all", "--recompute", job)
+            self.assertEqual(done.stdout, expected)
+            self.assertIn('node "node2" has lost the output', done.stderr)
+            self.assertIn('node "node3" is offline', done.stderr)
+            self.assertEqual(self.good("job", "output", "--all", job), expected)
+            runs = [n for node in self.lab.nodes for n in self.lab.shell(node, "cat /run/recomputed").split()]
+            self.assertEqual({runs.count(n) for n in runs}, {1, 2})
+        finally:
+            self.lab.start_daemon("node3")
+            self.lab.wait_online()
+
     def test_offline_node(self) -> None:
         job = self.submit("1-3", "echo $n", "--node", "node3")
         self.good("job", "wait", job)

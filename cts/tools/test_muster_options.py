@@ -35,7 +35,7 @@ VALUES = {"ZONE": "Asia/Kolkata",
           "NAME[=VALUE]": "A=b", "FILE": os.path.abspath(__file__), "USER": "root"}
 # The effect of these shows only in a cluster or on a machine: see cts/lab.
 LAB_ONLY = ("balance --apply", "job list --name", "job list --user", "job map ",
-            "job output --node",
+            "job output --node", "job output --recompute",
             "schedule run", "schedule import",  # The latter: test_muster_schedule.py.
             "status --at", "status --recording", "why --at", "why --recording", "simulate --at",
             "simulate --recording", "configure show --at", "configure show --recording",
@@ -147,6 +147,8 @@ class Options(OnFile):
                 text += source("tools/muster/configure/declare.c")
             if command == "cluster rotate-keys":
                 text += source("tools/setup/ring.c")
+            if command == "job output":
+                text += source("tools/muster/job/job_output_all.c")
             if command == "drill":
                 text += source("tools/muster/drill/live_drill.c")
             if command == "protect":

@@ -369,6 +369,30 @@ START_TEST(first_exit_of_a_slot_decides_a_map)
 }
 END_TEST
 
+START_TEST(rerun_restarts_only_the_tasks_that_have_succeeded)
+{
+    const uint64_t id = start(job_make(MU_JOB_KIND_ARRAY, 5));
+    struct mu_job_entry rerun = {.type = MU_JOB_ENTRY_CONTROL,
+                                 .id = id,
+                                 .word = MU_JOB_RERUN,
+                                 .has_options = true,
+                                 .spans = &(struct mu_job_span){.first = 1, .last = 5, .step = 1},
+                                 .spans_count = 1};
+
+    ck_assert_int_eq(apply(rerun).error, -EALREADY);
+    finish(1, MU_JOB_EXITED, 0);
+    finish(2, MU_JOB_EXITED, 1);
+    ck_assert_int_eq(apply(rerun).error, 0);
+    ck_assert_int_eq(apply(rerun).error, -EALREADY);
+    ck_assert_uint_eq(world_find(id)->counts.ok, 0);
+    ck_assert_uint_eq(world_find(id)->counts.failed, 1);
+    ck_assert_uint_eq(mu_job_count_waiting_tasks(world_find(id)), 3);
+    ck_assert(mu_job_entry_has_extensions(&rerun));
+    mu_job_downgrade_entry_extensions(&rerun);
+    ck_assert_int_eq(apply(rerun).error, -ENOENT);
+}
+END_TEST
+
 START_TEST(contradictory_submissions_are_refused)
 {
     static struct mu_job jobs[7];
@@ -978,6 +1002,7 @@ table_tests_add(TCase *tcase)
     tcase_add_test(tcase, cancellation_while_draining_is_final);
     tcase_add_test(tcase, retry_is_refused_while_a_cancelled_wide_job_drains);
     tcase_add_loop_test(tcase, first_exit_of_a_slot_decides_a_map, 0, 2);
+    tcase_add_test(tcase, rerun_restarts_only_the_tasks_that_have_succeeded);
     tcase_add_test(tcase, contradictory_submissions_are_refused);
     tcase_add_loop_test(tcase, downgrade_cancels_jobs_with_extensions, 0, MU_JOB_KINDS_COUNT);
     tcase_add_test(tcase, downgraded_entries_start_nothing);

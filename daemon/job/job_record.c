@@ -306,6 +306,25 @@ mu_job_record_output_size(const char *path)
     return size;
 }
 
+/* A power loss can leave a record blank, or without its result and the end of its output. Returns
+ * 0, or -ENOENT for a blank one. */
+static int64_t
+end_check(const char *path, int fd, uint64_t *offset)
+{
+    struct mu_job_record_header header;
+    struct stat status;
+    pid_t holder;
+
+    if (fstat(fd, &status) < 0 || !S_ISREG(status.st_mode)) {
+        return 0;
+    }
+    holder = mu_job_record_read_run_state(path, &header);
+    if (holder == 0 && !header.has_result && *offset == output_size_read(fd)) {
+        ++*offset;
+    }
+    return holder == -ENOENT ? -ENOENT : 0;
+}
+
 int64_t
 mu_job_record_read_output(const char *path, uint64_t *offset, void *buffer, size_t size)
 {
@@ -317,6 +336,9 @@ mu_job_record_read_output(const char *path, uint64_t *offset, void *buffer, size
     }
     got = is_legacy_output_file(path) ? bytes_read(fd, buffer, size, (off_t)*offset)
                                       : stream_read(fd, offset, buffer, size);
+    if (got == 0 && !is_legacy_output_file(path)) {
+        got = end_check(path, fd, offset);
+    }
     (void)close(fd);
     return got;
 }

@@ -137,8 +137,9 @@ job_queued_by_entry(const struct mu_state *state, const struct mu_job_entry *ent
     if (entry->type == MU_JOB_ENTRY_SUBMIT) {
         return &entry->job;
     }
-    job = entry->word == MU_JOB_RETRY ? mu_job_table_find(&state->jobs, entry->id) : NULL;
-    return job && job->ended_ms != 0 && job->failed.count > 0 && strcmp(job->user, entry->user) == 0
+    job = entry->word >= MU_JOB_RETRY ? mu_job_table_find(&state->jobs, entry->id) : NULL;
+    return job && job->ended_ms != 0 && (job->failed.count > 0 || entry->word == MU_JOB_RERUN) &&
+                   strcmp(job->user, entry->user) == 0
                ? job
                : NULL;
 }
@@ -151,6 +152,12 @@ mu_job_request_admit(const struct mu_state *state, const struct mu_api_credentia
     const struct mu_job *limited = credentials->uid != 0 ? job_queued_by_entry(state, entry) : NULL;
     int r = is_submission ? submission_check(state, &entry->job, err) : 0;
 
+    if (!is_submission && entry->word == MU_JOB_RERUN &&
+        mu_state_level(state) < MU_FEATURE_JOB_EXTENSIONS) {
+        mu_errbuf_set(err, "a member runs an earlier release, which cannot rerun a task that has "
+                           "succeeded; upgrade all members first");
+        return -EPROTO;
+    }
     if (is_submission && entry->job.kind == MU_JOB_KIND_MAP) {
         const uint32_t cpus = mu_job_context_count_cpus(state);
 

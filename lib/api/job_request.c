@@ -574,10 +574,14 @@ task_selection_read(const json_t *request, struct mu_arena *arena, struct mu_job
 {
     const char *tasks = mu_field_text(request, "tasks");
 
+    if (!tasks && entry->word == MU_JOB_RERUN) {
+        mu_errbuf_set(err, "missing field \"tasks\": specify which tasks to rerun");
+        return -EINVAL;
+    }
     if (!tasks) {
         return 0;
     }
-    if (entry->word != MU_JOB_CANCEL && entry->word != MU_JOB_RETRY) {
+    if (entry->word == MU_JOB_HOLD || entry->word == MU_JOB_RELEASE) {
         mu_errbuf_set(err, "single tasks cannot be held or released; specify the whole job");
         return -EINVAL;
     }
@@ -600,7 +604,8 @@ control_read(const json_t *request, const struct mu_api_credentials *credentials
     static const char *const words[] = {[MU_JOB_CANCEL] = "cancel",
                                         [MU_JOB_HOLD] = "hold",
                                         [MU_JOB_RELEASE] = "release",
-                                        [MU_JOB_RETRY] = "retry"};
+                                        [MU_JOB_RETRY] = "retry",
+                                        [MU_JOB_RERUN] = "rerun"};
     const char *word = mu_field_text(request, "word");
     json_int_t id = mu_field_number(request, "id");
 
@@ -614,7 +619,7 @@ control_read(const json_t *request, const struct mu_api_credentials *credentials
         }
     }
     mu_errbuf_set(err, "invalid value for field \"word\": expected cancel, "
-                       "hold, release or retry");
+                       "hold, release, retry or rerun");
     return -EINVAL;
 }
 

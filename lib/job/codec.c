@@ -447,16 +447,17 @@ visit_task_span(struct mu_archive *archive, struct mu_job_span *span)
     mu_archive_u32(archive, &span->step);
 }
 
-/* A word with options is written as if it were one of four more words. */
+/* A word with options is written as if it were one of four more words. RERUN, which always
+ * has options, follows them. */
 static void
 visit_control(struct mu_archive *archive, struct mu_job_entry *entry)
 {
     enum { WORDS = MU_JOB_RETRY + 1 };
-    unsigned value = entry->word + (entry->has_options ? WORDS : 0U);
+    unsigned value = entry->word + (entry->has_options || entry->word == MU_JOB_RERUN ? WORDS : 0U);
     uint32_t ignored;
 
-    value = mu_archive_enum(archive, value, 2 * WORDS);
-    entry->word = (enum mu_job_control)(value % WORDS);
+    value = mu_archive_enum(archive, value, WORDS + MU_JOB_RERUN + 1);
+    entry->word = (enum mu_job_control)(value < WORDS ? value : value - WORDS);
     entry->has_options = value >= WORDS;
     if (entry->has_options) {
         mu_archive_bool(archive, &entry->is_limited);

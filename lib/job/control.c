@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Applies what a user asks of a job or of some of its tasks: cancel, hold, release, retry. */
+/* Applies what a user asks of a job or of some of its tasks: cancel, hold, release, retry,
+ * rerun. */
 
 #include <errno.h>
 #include <inttypes.h>
@@ -150,6 +151,14 @@ retry_check(const struct mu_job_work *work, const struct mu_job *job, uint32_t r
     return r < 0 ? mu_job_refuse(work, r, "%s", err.text) : mu_job_answer_ok();
 }
 
+static void
+job_reopen(const struct mu_job_work *work, struct mu_job *job)
+{
+    mu_job_totals_remove(&work->jobs->totals, job);
+    job->ended_ms = 0;
+    mu_job_totals_add(&work->jobs->totals, work->arena, job);
+}
+
 static struct mu_job_answer
 job_retry(const struct mu_job_work *work, struct mu_job *job, const bool *is_selected)
 {
@@ -183,14 +192,52 @@ job_retry(const struct mu_job_work *work, struct mu_job *job, const bool *is_sel
     mu_job_ranges_merge(&job->failed, work->arena, &staying);
     job->refused_count = 0;
     job->counts = counts;
-    mu_job_totals_remove(&work->jobs->totals, job);
-    job->ended_ms = 0;
-    mu_job_totals_add(&work->jobs->totals, work->arena, job);
+    job_reopen(work, job);
     /* The deadline still holds for the tasks that the user has not named. */
     job->begin_by_ms = is_selected && mu_job_has_unstarted(job) ? job->begin_by_ms : 0;
     job->has_expired &= staying.count > 0;
     job->unmet = 0;
     return mu_job_answer_ok();
+}
+
+static void
+tasks_deselect(const struct mu_job_ranges *ranges, bool *is_selected)
+{
+    for (uint32_t i = 0; i < ranges->count; i++) {
+        memset(is_selected + ranges->items[i].first, 0, ranges->items[i].count * sizeof(bool));
+    }
+}
+
+/* A task has succeeded if it was started, and neither runs, nor waits, nor has failed. */
+static struct mu_job_answer
+job_rerun(const struct mu_job_work *work, struct mu_job *job, bool *is_selected)
+{
+    struct mu_job_range started = {.first = 1, .count = job->next - 1};
+    struct mu_job_ranges parts = {0};
+    struct mu_job_answer answer;
+
+    if (is_selected && started.count > 0) {
+        tasks_deselect(&job->again, is_selected);
+        tasks_deselect(&job->failed, is_selected);
+        for (uint32_t i = 0; i < work->jobs->runs_count; i++) {
+            if (work->jobs->runs[i].job == job->id) {
+                is_selected[work->jobs->runs[i].part] = false;
+            }
+        }
+        parts = mu_job_ranges_select(&(struct mu_job_ranges){.items = &started, .count = 1},
+                                     work->temporary, is_selected, true);
+    }
+    if (parts.count == 0) {
+        return mu_job_refuse(work, -EALREADY, "no selected task of job %" PRIu64 " has succeeded",
+                             job->id);
+    }
+    answer = retry_check(work, job, parts.count);
+    if (answer.error == 0) {
+        mu_job_ranges_merge(&job->again, work->arena, &parts);
+        job->counts.ok -= mu_job_ranges_count_tasks(&parts);
+        job_reopen(work, job);
+    }
+    return answer;
 }
 
 struct mu_job_answer
@@ -213,7 +260,7 @@ mu_job_control_apply(const struct mu_job_work *work)
                              "only its owner and root can change it",
                              job->id, job->user);
     }
-    if (job->ended_ms != 0 && entry->word != MU_JOB_RETRY) {
+    if (job->ended_ms != 0 && entry->word != MU_JOB_RETRY && entry->word != MU_JOB_RERUN) {
         return mu_job_refuse(work, -EALREADY, "job %" PRIu64 " has already finished", job->id);
     }
     if (job->kind == MU_JOB_KIND_MAP && entry->word == MU_JOB_RETRY) {
@@ -249,6 +296,8 @@ mu_job_control_apply(const struct mu_job_work *work)
         break;
     case MU_JOB_RETRY:
         return job_retry(work, job, is_selected);
+    case MU_JOB_RERUN:
+        return job_rerun(work, job, is_selected);
     }
     return mu_job_answer_ok();
 }

@@ -203,6 +203,9 @@ mu_job_downgrade_entry_extensions(struct mu_job_entry *entry)
 {
     if (entry->type == MU_JOB_ENTRY_GRANT_WIDE) {
         entry->type = MU_JOB_ENTRY_GRANT; /* Of task 0, so it has no effect. */
+    } else if (entry->type == MU_JOB_ENTRY_CONTROL) {
+        entry->word = MU_JOB_RETRY;
+        entry->id = 0; /* So it is refused. */
     } else {
         extensions_clear(&entry->job);
         entry->job.series = "";

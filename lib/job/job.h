@@ -298,6 +298,7 @@ enum mu_job_control {
     MU_JOB_HOLD,
     MU_JOB_RELEASE,
     MU_JOB_RETRY, /* Parts that failed, were lost or cancelled are started again. */
+    MU_JOB_RERUN, /* Extension. The selected tasks that have succeeded are started again. */
 };
 
 enum mu_job_entry_type {

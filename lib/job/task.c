@@ -118,6 +118,7 @@ bool
 mu_job_entry_has_extensions(const struct mu_job_entry *entry)
 {
     return entry->type == MU_JOB_ENTRY_GRANT_WIDE ||
+           (entry->type == MU_JOB_ENTRY_CONTROL && entry->word == MU_JOB_RERUN) ||
            (entry->type == MU_JOB_ENTRY_SUBMIT && mu_job_has_extensions(&entry->job));
 }
 

@@ -405,6 +405,9 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
     if (!code && mu_arguments_has(tool, "--all")) {
         return mu_job_output_all_print(tool, &reader.task);
     }
+    if (!code && mu_arguments_has(tool, "--recompute")) {
+        return mu_tool_usage(tool, "--recompute has no effect without --all; add that");
+    }
     mu_text_buffer_init(&reader.collected, &tool->arena);
     code = code ? code : task_output_print(&reader);
     json_decref(reader.job);

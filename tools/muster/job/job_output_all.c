@@ -6,8 +6,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/map.h"
 #include "base/text.h"
 #include "client/connection.h"
+#include "job/job.h"
+#include "tools/common/cli/arguments.h"
 #include "tools/common/cli/field.h"
 #include "tools/muster/job/job_output.h"
 #include "tools/muster/job/job_wait.h"
@@ -17,9 +20,9 @@ enum {
     PAUSE_FIRST_MS = 100, /* Between two checks; doubles while no task is printed. */
     PAUSE_LAST_MS = 1000,
     ANSWER_MS = 30000,
-    /* Far below the size of any chunk: a first chunk of fewer bytes is the whole output, unless
-     * the run has reported a problem. */
-    SHORT_OUTPUT_SIZE = 4096,
+    /* Below any chunk, and what a power loss leaves of a longer output: a first chunk of fewer
+     * bytes is the whole output, unless the run has reported a problem. */
+    SHORT_OUTPUT_SIZE = 2048,
     PROBLEM_SIZE = 512,
 };
 
@@ -62,7 +65,10 @@ struct reader {
     struct page page;
     struct problem problem;
     bool has_problem;
-    char refusal[PROBLEM_SIZE]; /* The text of the last refused request. */
+    bool may_recompute;
+    struct mu_map replaced_runs; /* Those whose tasks were asked to run again. */
+    unsigned reruns_count;       /* Of the present task. */
+    char refusal[PROBLEM_SIZE];  /* The text of the last refused request. */
 };
 
 static int64_t
@@ -254,6 +260,12 @@ is_success(const json_t *end)
     return mu_field_text_equals(end, "how", "exited") && mu_field_number(end, "code") == 0;
 }
 
+static bool
+is_replaced(const struct reader *reader, const json_t *end)
+{
+    return end && mu_map_find(&reader->replaced_runs, (uint64_t)mu_field_number(end, "run")) != 0;
+}
+
 /* The newest finished run does not decide alone: a failed task can be waiting for a retry. */
 static enum task_state
 task_state_find(const struct reader *reader)
@@ -267,6 +279,9 @@ task_state_find(const struct reader *reader)
     }
     if (failure > 0) {
         return TASK_FAILED;
+    }
+    if (is_replaced(reader, end) && !mu_field_text_equals(page->job, "state", "ended")) {
+        return TASK_UNFINISHED;
     }
     if (is_success(end) && mu_field_is_true(end, "final")) {
         return TASK_SUCCEEDED;
@@ -343,7 +358,60 @@ chunk_request_make(const struct reader *reader, const json_t *end, int64_t offse
                      json_object_get(end, "run"), "offset", (json_int_t)offset);
 }
 
-/* Prints the output of the finished run 'end'. Returns an exit code. */
+/* Has the present task run again, and if its node is offline, the next tasks of that node too. The
+ * page is fetched anew. Returns an exit code. */
+static int
+tasks_rerun(struct reader *reader, const json_t *end, bool is_offline)
+{
+    struct page *page = &reader->page;
+    const char *node = mu_field_text_or(end, "node", "");
+    struct mu_client_answer answer;
+    struct mu_text_buffer tasks;
+    int count = 0;
+    int code;
+
+    mu_text_buffer_init(&tasks, &reader->tool->arena);
+    for (int64_t at = reader->task - page->first;
+         at < page->count && count < (is_offline ? MU_JOB_SPANS_MAX : 1); at++) {
+        const json_t *one = page->ends[at];
+
+        if (one == end || (is_success(one) && mu_field_text_equals(one, "node", node) &&
+                           !is_replaced(reader, one))) {
+            *mu_map_at(&reader->replaced_runs, (uint64_t)mu_field_number(one, "run")) = 1;
+            mu_text_buffer_add(&tasks, "%s%" PRId64, count++ > 0 ? "," : "",
+                               task_index(reader, page->first + at));
+        }
+    }
+    problem_flush(reader);
+    mu_tool_warn(reader->tool, "running %d task%s again: node \"%s\" %s", count,
+                 count == 1 ? "" : "s", node, is_offline ? "is offline" : "has lost the output");
+    code = request_send(reader,
+                        json_pack("{s:s, s:I, s:s, s:s}", "request", "job-word", "id",
+                                  (json_int_t)reader->id, "word", "rerun", "tasks", tasks.data),
+                        &answer);
+    json_decref(answer.result);
+    reader->reruns_count++;
+    page->count = 0;
+    /* Another reader might have asked first. */
+    return answer.error && answer.error != -EALREADY ? mu_tool_fail(reader->tool, "%s", answer.text)
+                                                     : code;
+}
+
+/* Whether the task of 'end' must run again, given the answer to the request for its first chunk. */
+static bool
+needs_rerun(const struct reader *reader, const json_t *end, const struct mu_client_answer *answer)
+{
+    const json_t *facts = json_object_get(answer->result, "facts");
+    const bool is_lost =
+        answer->result &&
+        (mu_field_number(facts, "size") < 0 ||
+         (mu_field_number(facts, "size") == 0 && mu_field_number(facts, "offset") > 0));
+
+    return reader->may_recompute && is_success(end) && reader->reruns_count < MU_JOB_LOSSES_MAX &&
+           (is_lost || answer->error == -EHOSTDOWN);
+}
+
+/* Prints the output of the finished run 'end', or has its task run again. Returns an exit code. */
 static int
 run_print(struct reader *reader, const json_t *end)
 {
@@ -361,6 +429,10 @@ run_print(struct reader *reader, const json_t *end)
         struct mu_client_answer answer;
 
         code = request_send(reader, chunk_request_make(reader, end, offset), &answer);
+        if (offset == 0 && needs_rerun(reader, end, &answer)) {
+            json_decref(answer.result);
+            return tasks_rerun(reader, end, answer.error != 0);
+        }
         if (answer.result) {
             has_more = chunk_print(reader, answer.result, &offset) &&
                        (offset >= SHORT_OUTPUT_SIZE || mu_field_text(end, "text"));
@@ -372,9 +444,10 @@ run_print(struct reader *reader, const json_t *end)
             if (!has_warned) {
                 mu_tool_warn(reader->tool,
                              "waiting for node \"%s\", which has the output of task %" PRIu64
-                             ".%" PRId64,
+                             ".%" PRId64 "%s",
                              mu_field_text_or(end, "node", "unknown"), reader->id,
-                             task_index(reader, reader->task));
+                             task_index(reader, reader->task),
+                             reader->may_recompute ? "" : "; if it may run again, use --recompute");
             }
             has_warned = true;
             code = progress_await(reader, "the output of task");
@@ -409,13 +482,14 @@ task_print(struct reader *reader, enum task_state state)
     if (!code && ferror(stdout)) {
         code = mu_tool_fail(reader->tool, "cannot write to standard output");
     }
-    if (code) {
+    if (code || reader->page.count == 0) {
         return code;
     }
     if (state == TASK_FAILED) {
         failure_report(reader, end);
     }
     reader->task++;
+    reader->reruns_count = 0;
     reader->progress_ms = mu_tool_now_ms();
     reader->pause_ms = PAUSE_FIRST_MS;
     return MU_TOOL_OK;
@@ -472,6 +546,11 @@ array_read(struct reader *reader)
                             "on their nodes; read the files, or submit the job without --output",
                             reader->id, mu_field_text(job, "output"));
     }
+    if (reader->may_recompute && mu_field_is_true(job, "once")) {
+        return mu_tool_fail(reader->tool,
+                            "job %" PRIu64 " was submitted to run at most once; omit --recompute",
+                            reader->id);
+    }
     if (mu_field_number(job, "index_step") < 1) {
         return mu_tool_fail(reader->tool,
                             "the tasks of job %" PRIu64
@@ -498,6 +577,14 @@ mu_job_output_all_print(struct mu_tool *tool, const struct mu_job_task *job)
         return mu_tool_usage(tool, "--all does not support --format json; specify JOB.TASK for "
                                    "each task, or omit --format");
     }
+    reader->may_recompute = mu_arguments_has(tool, "--recompute");
+    if (reader->may_recompute && tool->is_dry_run) {
+        return mu_tool_usage(
+            tool,
+            "--recompute has no preview; without it, --all names the tasks whose output is missing");
+    }
+    tool->is_following |= reader->may_recompute;
+    mu_map_init(&reader->replaced_runs, &tool->arena);
     reader->tool = tool;
     reader->id = job->id;
     reader->progress_ms = mu_tool_now_ms();
