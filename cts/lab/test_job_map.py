@@ -4,6 +4,7 @@
 
 import json
 import os
+import signal
 import subprocess
 import sys
 
@@ -120,12 +121,13 @@ class Maps(MapTest):
 
     def test_a_cancelled_task_can_clean_up(self):
         process = self.start("--node", "node1", "--", "sh", "-c",
-                             "trap 'sleep 0.2; echo cleaning; touch /run/cleaned; exit' TERM; sleep 600 & wait",
+                             "(trap 'sleep 0.2; touch /run/child; exit' TERM; sleep 600 & wait) >&- 2>&- &"
+                             "trap 'echo cleaning; touch /run/cleaned; exit' TERM; wait",
                              "sh", data=b"1\n")
         self.lab.wait(lambda: self.lab.processes("node1", "^sleep 600"), "it runs")
         self.good("job", "cancel", str(self.jobs()[0]["id"]))
         self.assertEqual((process.communicate(timeout=60)[0], self.last_outcome()), (b"", "cancelled"))
-        self.assertEqual(self.lab.shell("node1", "ls /run/cleaned").strip(), "/run/cleaned")
+        self.assertEqual(self.lab.shell("node1", "ls /run/child /run/cleaned").split(), ["/run/child", "/run/cleaned"])
 
     def test_a_closed_descriptor_is_refused(self):
         for redirection in "<&-", ">&-":
@@ -156,12 +158,34 @@ class Maps(MapTest):
 
     def test_few_slots_leave_a_broken_node(self):
         self.lab.shell("remote2", "ln -s /bin/echo /opt/rare")
-        for slots in "1", "2":
+        for slots in "1", "2", "3":
             self.assertEqual(self.map(numbers(3), "-j" + slots, "--name", "rare" + slots, "--", "/opt/rare")[:2],
                              (0, numbers(3)))
         for node in "node1", "remote1":
             self.assertEqual(self.map(numbers(3), "-j", "1", "--name", node, "--retries", "2", "--", "sh", "-c",
                                       f'test $MUSTER_JOB_NODE = {node} && echo $1', "sh")[:2], (0, numbers(3)))
+
+    def test_a_slow_or_suspended_reader_exceeds_no_limit(self):
+        process = self.start("--limit", "20", "--once", "--node", "node1", "--", "sh", "-c",
+                             "test $1 = 1 || until test -e /run/read; do sleep 0.1; done; seq 2000000; touch /run/end$1",
+                             "sh", data=numbers(2))
+        self.lab.wait(lambda: "end1" in self.lab.shell("node1", "ls /run"), "the first task has finished")
+        self.lab.run("node1", "touch", "/run/read")
+        self.lab.wait(lambda: "end2" in self.lab.shell("node1", "ls /run"), "the second does not wait for the reader")
+        self.assertEqual((process.communicate(timeout=60)[0] == numbers(2000000) * 2, process.returncode), (True, 0))
+        process = self.start("--limit", "5", "--node", "node1", "--", "sh", "-c",
+                             "until test -e /run/stopped; do sleep 0.1; done; seq 3000000", "sh", data=b"1\n")
+        self.lab.wait(lambda: self.lab.processes("node1", "^sh -c until"), "it runs")
+        client, = self.lab.processes("node1", "muster-map")
+        os.kill(client, signal.SIGSTOP)
+        self.lab.shell("node1", "touch /run/stopped; sleep 6")
+        os.kill(client, signal.SIGCONT)
+        self.assertEqual((process.communicate(timeout=60)[0] == numbers(3000000), process.returncode), (True, 0))
+
+    def test_a_killed_slot_is_replaced(self):
+        self.assertEqual(self.map(b"1\n", "--node", "node1", "--", "sh", "-c",
+                                  "echo part; mkdir /run/killed 2>&- && kill -9 $PPID; echo whole", "sh")[:2],
+                         (0, b"part\nwhole\n"))
 
     def test_a_mistake_of_the_user_blames_no_node(self):
         self.assertEqual(self.map(b"1\n", "--name", "typo", "--directory", "/missing", "--", "true")[0], 125)
@@ -175,7 +199,8 @@ class Maps(MapTest):
         self.assertEqual((code, output), (124, b"0\n" * 3))
 
     def test_a_node_in_standby_gets_no_further_input(self):
-        process = self.start("-j", "1", "--", "sh", "-c", "echo $MUSTER_JOB_NODE", "sh", data=b"1\n")
+        process = self.start("-j", "1", "--exclude", "node1", "--", "sh", "-c", "echo $MUSTER_JOB_NODE", "sh",
+                             data=b"1\n")
         node = process.stdout.readline().decode().strip()
         self.good("node", "standby", node)
         self.addCleanup(self.good, "node", "online", node)
@@ -217,6 +242,7 @@ class Maps(MapTest):
         self.assertEqual(self.map(numbers(20), "--", "sh", "-c", "exit $(($1 % 7 ? 0 : $1))", "sh")[0], 7)
         self.last_outcome()
         self.assertEqual(self.tool("job", "wait", str(self.jobs("--all")[-1]["id"])).returncode, 7)
+        self.lab.wait(lambda: "(sh) failed: exited with status 7  " in self.good("events"), "the event is recorded")
 
     def test_only_the_script_of_a_shell_is_checked_for_placeholders(self):
         for words, code in (("bash -o pipefail -c {}", 2), ("bash -c -o pipefail {}", 2), ("bash run -config {}", 0)):

@@ -376,12 +376,14 @@ static enum mu_job_outcome
 slot_decide_outcome(const struct mu_job_work *work, struct mu_job *job, struct mu_job_run *run,
                     const struct mu_job_end *end)
 {
+    /* A slot that was killed says nothing about the map; its client repeats the task. */
+    const struct mu_job_end own = {.how = end->how == MU_JOB_SIGNALLED ? MU_JOB_LOST : end->how};
     enum mu_job_outcome outcome;
 
     if (!job->decisive_end && end->how == MU_JOB_EXITED) {
         job->decisive_end = mu_arena_copy(work->arena, end, sizeof(*end));
     }
-    outcome = mu_job_run_decide_outcome(job, run, job->decisive_end ? job->decisive_end : end);
+    outcome = mu_job_run_decide_outcome(job, run, job->decisive_end ? job->decisive_end : &own);
     if (job->decisive_end && outcome != MU_JOB_OUTCOME_NONE) {
         mu_job_finish_waiting_tasks(work, job, NULL, outcome);
     }

@@ -41,8 +41,8 @@ mu_pick_avoid_failing_hosts(const struct mu_pick *pick, struct mu_pick_turn *tur
     turn->failed_nodes_count = 0;
     if (turn->suspects) {
         turn->failed_nodes_count = mu_job_failures_list_failed_nodes(
-            &pick->failures, job->id,
-            mu_job_nth_ready_task(job, pick->context->wall_ms, turn->granted), turn->failed_nodes);
+            &pick->failures, job, mu_job_nth_ready_task(job, pick->context->wall_ms, turn->granted),
+            turn->failed_nodes);
     }
 }
 

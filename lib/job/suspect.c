@@ -102,11 +102,18 @@ node_results_get(struct mu_job_group *group, uint32_t node_id, struct mu_arena *
     return &group->nodes.items[*position - 1];
 }
 
-static void
-task_failure_add(struct mu_job_failures *failures, const struct mu_job_end *end,
-                 struct mu_arena *arena)
+/* All slots of a map do the same work. */
+static uint64_t
+task_key(const struct mu_job *job, uint32_t part)
 {
-    uint32_t *newest = mu_map_at(&failures->task_positions, end->job << PART_BITS | end->part);
+    return job->id << PART_BITS | (job->kind == MU_JOB_KIND_MAP ? 1 : part);
+}
+
+static void
+task_failure_add(struct mu_job_failures *failures, const struct mu_job *job,
+                 const struct mu_job_end *end, struct mu_arena *arena)
+{
+    uint32_t *newest = mu_map_at(&failures->task_positions, task_key(job, end->part));
 
     *mu_vec_add(arena, &failures->tasks) = (struct mu_job_task_failure){end->node_id, *newest};
     *newest = (uint32_t)failures->tasks.count;
@@ -124,7 +131,7 @@ groups_add(struct mu_job_failures *failures, const struct mu_jobs *jobs, uint32_
         if (!job || !is_node_failure(job, end)) {
             continue;
         }
-        task_failure_add(failures, end, arena);
+        task_failure_add(failures, job, end, arena);
         position = mu_map_at(&failures->positions, group_key(job));
         if (*position == 0) {
             mu_map_init(&mu_vec_add(arena, &failures->groups)->positions, arena);
@@ -237,10 +244,10 @@ mu_job_group_find_tally(const struct mu_job_group *group, uint32_t node_id)
 }
 
 uint32_t
-mu_job_failures_list_failed_nodes(const struct mu_job_failures *failures, uint64_t job,
+mu_job_failures_list_failed_nodes(const struct mu_job_failures *failures, const struct mu_job *job,
                                   uint32_t part, uint32_t nodes[MU_JOB_FAILED_NODES_MAX])
 {
-    uint32_t position = mu_map_find(&failures->task_positions, job << PART_BITS | part);
+    uint32_t position = mu_map_find(&failures->task_positions, task_key(job, part));
     uint32_t count = 0;
 
     while (position > 0 && count < MU_JOB_FAILED_NODES_MAX) {

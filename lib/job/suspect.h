@@ -75,7 +75,8 @@ const struct mu_job_tally *mu_job_group_find_tally(const struct mu_job_group *gr
                                                    uint32_t node_id);
 
 /* Lists the nodes of the latest failures of a task, the newest first, and returns their number. */
-uint32_t mu_job_failures_list_failed_nodes(const struct mu_job_failures *failures, uint64_t job,
-                                           uint32_t part, uint32_t nodes[MU_JOB_FAILED_NODES_MAX]);
+uint32_t mu_job_failures_list_failed_nodes(const struct mu_job_failures *failures,
+                                           const struct mu_job *job, uint32_t part,
+                                           uint32_t nodes[MU_JOB_FAILED_NODES_MAX]);
 
 #endif /* MU_JOB_SUSPECT_H */

@@ -252,8 +252,8 @@ append_failure_cause(struct mu_text_buffer *text, const struct mu_job_end *end, 
     if (end->how == MU_JOB_EXITED || end->how == MU_JOB_SIGNALLED) {
         mu_text_buffer_add(text, " %" PRId32, end->rc);
     }
-    mu_text_buffer_add(text, " on %s%s%s", node ? node : "?", *end->text ? ": " : "",
-                       mu_old_reason_reword_prefix(text->arena, end->text));
+    mu_text_buffer_add(text, "%s%s%s%s", node ? " on " : "", node ? node : "",
+                       *end->text ? ": " : "", mu_old_reason_reword_prefix(text->arena, end->text));
 }
 
 struct mu_job_failure
@@ -261,13 +261,15 @@ mu_job_health_describe_failure(const struct mu_state *state, const struct mu_job
                                struct mu_arena *arena)
 {
     const struct mu_job_end *end = find_failed_run(&state->jobs, job);
-    const struct mu_state_node *node = end ? mu_state_find_node(state, end->node_id) : NULL;
+    /* Every slot of a map exits with the status of the whole map. */
+    const bool has_node = end && (job->kind != MU_JOB_KIND_MAP || end->how != MU_JOB_EXITED);
+    const struct mu_state_node *node = has_node ? mu_state_find_node(state, end->node_id) : NULL;
     uint32_t failed = job->counts.failed + job->counts.lost;
     struct mu_text_buffer text;
 
     mu_text_buffer_init(&text, arena);
     mu_text_buffer_add(&text, "job %" PRIu64 " (%s) failed", job->id, job->name);
-    if (job->parts > 1) {
+    if (job->parts > 1 && job->kind == MU_JOB_KIND_ARRAY) {
         mu_text_buffer_add(&text, " in %" PRIu32 " of %" PRIu32 " tasks",
                            failed > 0 ? failed : job->counts.cancelled, job->parts);
     }

@@ -71,6 +71,7 @@ struct mu_mapper_slot {
     uint64_t run; /* 0: not known yet. */
     uint32_t node;
     int64_t started_ms;
+    int64_t ended_ms;   /* When its run was first missing from the table; or 0. */
     bool is_draining;   /* It must start no further task. */
     size_t files_count; /* That it has received. */
     uint64_t task;
@@ -152,7 +153,8 @@ void mu_mapper_read_input(struct mu_mapper *mapper);
 
 /* mapper_output.c */
 
-/* Prints finished tasks in order. Returns false if the reader is not ready for more. */
+/* Prints finished tasks in order. Returns false if more remains; the work then resumes by itself.
+ */
 bool mu_mapper_print_output(struct mu_mapper *mapper);
 void mu_mapper_show_progress(struct mu_mapper *mapper);
 /* Prints a line of its own to standard error. */

@@ -87,8 +87,9 @@ on_work(void *user)
         mu_mapper_show_progress(mapper);
     }
     if (!is_printed) {
-        mu_mapper_schedule_work(mapper);
-    } else if (mapper->has_job_ended && !mapper->is_closing) {
+        return;
+    }
+    if (mapper->has_job_ended && !mapper->is_closing) {
         mu_mapper_warn("job %" PRIu64 " has ended early, with the output of %" PRIu64
                        " tasks printed; for the cause, run \"muster job show %" PRIu64 "\"",
                        mapper->job_id, mapper->dispatch.first, mapper->job_id);

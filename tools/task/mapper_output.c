@@ -31,6 +31,7 @@ enum {
 static struct {
     bool is_at_errors;
     struct mu_spool_cursor cursor;
+    bool is_watched; /* The event loop waits for the reader. */
     bool is_progress_shown;
     bool is_line_open; /* The terminal's last line has output, which progress must not erase. */
     int64_t progress_ms;
@@ -120,6 +121,36 @@ data_write(struct mu_mapper *mapper, int fd, struct mu_span data)
     }
 }
 
+static void
+on_writable(void *user, int fd, int events)
+{
+    struct mu_mapper *mapper = user;
+
+    (void)events;
+    mu_loop_fd_remove(mapper->loop, fd);
+    output.is_watched = false;
+    mu_mapper_schedule_work(mapper);
+}
+
+/* If not, the work is resumed when the reader is ready, or after the slots have had their turn. */
+static bool
+may_write(struct mu_mapper *mapper, int fd, int64_t deadline_ms)
+{
+    if (output.is_watched) {
+        return false;
+    }
+    if (mu_clock_now().ms < deadline_ms) {
+        if (poll(&(struct pollfd){.fd = fd, .events = POLLOUT}, 1, 0) > 0) {
+            return true;
+        }
+        output.is_watched = mu_loop_fd_add(mapper->loop, fd, POLLOUT, on_writable, mapper) == 0;
+    }
+    if (!output.is_watched) {
+        mu_mapper_schedule_work(mapper);
+    }
+    return false;
+}
+
 /* Returns whether all of the stream is printed. */
 static bool
 stream_print(struct mu_mapper *mapper, const struct mu_spool_stream *stream, int fd,
@@ -128,11 +159,9 @@ stream_print(struct mu_mapper *mapper, const struct mu_spool_stream *stream, int
     static unsigned char data[BUFFER_SIZE];
 
     while (output.cursor.extent < stream->count) {
-        const int64_t left_ms = deadline_ms - mu_clock_now().ms;
         size_t size = write_size_max(fd);
 
-        if (mapper->exit_status != 0 || left_ms <= 0 ||
-            poll(&(struct pollfd){.fd = fd, .events = POLLOUT}, 1, (int)left_ms) <= 0 ||
+        if (mapper->exit_status != 0 || !may_write(mapper, fd, deadline_ms) ||
             !mu_mapper_check_spool(
                 mapper, mu_spool_read(&mapper->outputs, stream, &output.cursor, data, &size))) {
             return false;
@@ -150,7 +179,7 @@ failure_report(struct mu_mapper *mapper, const struct mu_mapper_task *task)
         [MU_MAPPER_EXITED] = "",
         [MU_MAPPER_OUT_OF_MEMORY] = ": out of memory; reserve more with --need memory=MIB",
         [MU_MAPPER_LATE] = ": it has exceeded --limit",
-        [MU_MAPPER_LOST] = ": it was interrupted there, and may not run again",
+        [MU_MAPPER_LOST] = ": it was interrupted with --once, or for the fifth time",
         [MU_MAPPER_OVERSIZED] =
             ": its output exceeds 1 GiB, and is not printed; use smaller tasks"};
     static unsigned named_count;

@@ -16,6 +16,7 @@
 
 enum {
     OPEN_MS = 30000,
+    LAST_FRAMES_MS = 400, /* For what a slot has sent before its run ended. */
     STALL_MS = 10 * 60 * 1000,
     SCRATCH_SIZE_MAX = 16 << 20,
 };
@@ -385,6 +386,11 @@ node_number(struct mu_mapper *mapper, const char *name)
 static void
 ended_slot_remove(struct mu_mapper_slot *slot)
 {
+    slot->ended_ms = slot->ended_ms ? slot->ended_ms : mu_clock_now().ms;
+    if (slot->state == MU_MAPPER_SLOT_BUSY && slot->stream &&
+        mu_clock_now().ms - slot->ended_ms < LAST_FRAMES_MS) {
+        return;
+    }
     if (slot->state == MU_MAPPER_SLOT_BUSY) {
         struct mu_mapper_task *task = mu_mapper_get_task(slot->mapper, slot->task);
         const bool is_oversized = task->end == MU_MAPPER_OVERSIZED;
@@ -422,7 +428,7 @@ mu_mapper_update_slots(struct mu_mapper *mapper, const json_t *runs)
         const uint32_t node = mu_map_find(&nodes, slot->run);
 
         next = slot->next;
-        slot->is_draining = node > 0 && is_draining[node - 1];
+        slot->is_draining = node == 0 || is_draining[node - 1];
         /* A new slot can be ahead of this node's table. */
         if (slot->state == MU_MAPPER_SLOT_NEW && node > 0) {
             slot->node = node - 1;

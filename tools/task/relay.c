@@ -25,6 +25,8 @@ enum {
     PATIENCE_MS = 10000, /* From SIGTERM to SIGKILL. */
     /* The end of a job ends its connections too, and some commands abort on a second SIGTERM. */
     SUPERVISOR_WAIT_MS = 1000,
+    STALL_MS = 1000, /* A caller that is silent for so long is suspended, or cut off. */
+    LEFTOVERS_PAUSE_MS = 20,
     EXIT_NOT_RUN = 126,
     EXIT_NOT_FOUND = 127,
 };
@@ -38,6 +40,7 @@ struct command {
     pid_t pid;
     struct mu_span input; /* What the pipe has not taken yet. */
     int64_t deadline_ms;
+    int64_t asked_ms; /* When it has asked for the input that it waits for; or 0. */
     bool is_late;
 };
 
@@ -111,9 +114,21 @@ command_start(struct command *command)
     return pid;
 }
 
-static bool
-input_request(const struct command *command)
+/* The time in which the caller has blocked the command does not count toward its limit. */
+static void
+stall_credit(struct command *command, int64_t since_ms)
 {
+    const int64_t span_ms = mu_clock_now().ms - since_ms;
+
+    if (span_ms >= STALL_MS && !command->is_late && command->deadline_ms != INT64_MAX) {
+        command->deadline_ms += span_ms;
+    }
+}
+
+static bool
+input_request(struct command *command)
+{
+    command->asked_ms = mu_clock_now().ms;
     return mu_task_channel_send(command->relay->channel,
                                 &(struct mu_task_frame){.type = MU_TASK_READ});
 }
@@ -140,9 +155,11 @@ input_receive(struct command *command)
     struct mu_task_frame frame;
 
     if (!mu_task_channel_receive(command->relay->channel, &frame) || frame.type != MU_TASK_DATA ||
-        command->input.size > 0) {
+        command->asked_ms == 0) {
         return false;
     }
+    stall_credit(command, command->asked_ms);
+    command->asked_ms = 0;
     if (frame.data.size == 0) {
         descriptor_close(command, INPUT);
     } else if (command->fds[INPUT].fd >= 0) {
@@ -185,15 +202,28 @@ descendants_signal(int signal_number)
     }
 }
 
-static void
-leftovers_kill(void)
+static bool
+has_children(void)
 {
     pid_t pid;
 
     while ((pid = waitpid(-1, NULL, WNOHANG)) > 0) {
     }
-    if (pid == 0) {
-        descendants_signal(SIGKILL);
+    return pid == 0;
+}
+
+/* Those that have got SIGTERM may clean up. */
+static void
+leftovers_kill(const struct command *command)
+{
+    const int64_t deadline_ms = command->is_late ? command->deadline_ms : 0;
+
+    while (has_children()) {
+        if (mu_clock_now().ms >= deadline_ms) {
+            descendants_signal(SIGKILL);
+            break;
+        }
+        (void)poll(NULL, 0, LEFTOVERS_PAUSE_MS);
     }
 }
 
@@ -232,7 +262,10 @@ static bool
 events_handle(struct command *command)
 {
     struct pollfd *fds = command->fds;
-    const int64_t left_ms = command->deadline_ms - mu_clock_now().ms;
+    /* The limit waits for the answer of a caller that might be suspended. */
+    const int64_t left_ms = command->asked_ms != 0 && !command->is_late
+                                ? INT32_MAX
+                                : command->deadline_ms - mu_clock_now().ms;
     bool is_open = true;
 
     if (left_ms <= 0) {
@@ -252,7 +285,10 @@ events_handle(struct command *command)
         descriptor_close(command, INPUT);
     }
     for (int i = OUTPUT; is_open && i <= ERRORS; i++) {
+        const int64_t since_ms = mu_clock_now().ms;
+
         is_open = !fds[i].revents || output_forward(command, i);
+        stall_credit(command, since_ms);
     }
     if (fds[PROCESS].revents) {
         descriptor_close(command, PROCESS);
@@ -267,6 +303,7 @@ command_abandon(struct command *command)
 {
     command->fds[CHANNEL].fd = -1;
     command->input.size = 0;
+    command->asked_ms = 0;
     if (!command->is_late) {
         command->deadline_ms = mu_clock_now().ms + SUPERVISOR_WAIT_MS;
     }
@@ -316,15 +353,16 @@ mu_task_relay_run(const struct mu_task_relay *relay)
         is_open &= events_handle(&command);
     }
     /* The command is not reaped yet, so the ID of its group cannot have been reused. */
-    if (command.pid > 0 && !is_open) {
+    if (command.pid > 0 && !is_open && !is_terminated && !relay->kills_leftovers) {
         (void)kill(-command.pid, SIGKILL);
     }
     end.value = mu_task_relay_exit_status(mu_spawn_wait(command.pid, MU_SPAWN_NO_TIMEOUT));
     for (int i = INPUT; i <= PROCESS; i++) {
         descriptor_close(&command, i);
     }
-    if (relay->kills_leftovers) {
-        leftovers_kill();
+    /* Without a connection this process exits, and its supervisor ends the rest. */
+    if (relay->kills_leftovers && is_open && !is_terminated) {
+        leftovers_kill(&command);
     }
     if (command.is_late) {
         end.number = MU_TASK_TIMED_OUT;

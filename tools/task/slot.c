@@ -204,7 +204,9 @@ mu_task_run_slot(struct mu_task *task)
     if (status < 0) {
         return mu_task_report(task, status == -EPIPE ? MU_JOB_STOPPED : MU_JOB_REFUSED,
                               "cannot reach \"muster job map\" at %s: %s",
-                              count > 1 ? client[1] : "", mu_task_channel_describe_error(status));
+                              count > 1 ? client[1] : "",
+                              status == -EPIPE ? "it does not answer, and might be suspended"
+                                               : mu_task_channel_describe_error(status));
     }
     mu_arena_init(&slot.scratch, SCRATCH_SIZE_MAX);
     mu_task_relay_catch_termination(slot.channel);

@@ -22,6 +22,7 @@
 #include "job/spec.h"
 #include "sys/clock.h"
 #include "sys/file_io.h"
+#include "sys/nss.h"
 #include "sys/spawn.h"
 #include "tools/task/relay.h"
 #include "tools/task/task.h"
@@ -42,7 +43,8 @@ enum {
 static const char *
 login_prepare(void)
 {
-    const char *shell = mu_task_get_text("SHELL");
+    struct mu_nss_user user;
+    const char *shell = mu_nss_find_uid(getuid(), &user) ? user.shell : "";
     const char *name = strrchr(shell, '/');
 
     if (chdir(mu_task_get_text("HOME")) < 0) {
