@@ -106,6 +106,8 @@ class AllOutput(LabTest):
     def test_lost_output_is_recomputed(self) -> None:
         job = self.submit("1-300", "echo $n; echo $n >>/run/recomputed")
         self.good("job", "wait", job)
+        failed = self.submit("1-2", "echo $n; false", "--node", "node3")
+        self.tool("job", "wait", failed)
         once = self.submit("1-2", "true", "--once")
         self.assertIn("at most once", self.tool("job", "output", "--all", "--recompute", once).stderr)
         # What a power loss can leave of a file.
@@ -114,6 +116,7 @@ class AllOutput(LabTest):
         self.lab.stop_daemon("node3")
         try:
             self.lab.wait(lambda: "node3" not in self.lab.online("node1"), "node3 is offline")
+            self.assertIn(f"task {failed}.2: failed", self.tool("job", "output", "--all", "--recompute", failed).stderr)
             expected = "".join(f"{n}\n" for n in range(1, 301))
             done = self.done("job", "output", "--all", "--recompute", job)
             self.assertEqual(done.stdout, expected)

@@ -421,7 +421,7 @@ run_print(struct reader *reader, const json_t *end)
     int64_t offset = 0;
     int code = MU_TOOL_OK;
 
-    if (mu_field_text_equals(end, "node", page->offline_node)) {
+    if (!reader->may_recompute && mu_field_text_equals(end, "node", page->offline_node)) {
         problem_add(reader, page->offline_text);
         return MU_TOOL_OK;
     }
@@ -439,7 +439,7 @@ run_print(struct reader *reader, const json_t *end)
             json_decref(answer.result);
         } else if (answer.error == -EACCES) {
             code = mu_tool_fail(reader->tool, "%s", answer.text);
-        } else if (reader->tool->is_following &&
+        } else if (reader->tool->is_following && (is_success(end) || !reader->may_recompute) &&
                    (answer.error == -EHOSTDOWN || answer.error == -ETIMEDOUT)) {
             if (!has_warned) {
                 mu_tool_warn(reader->tool,
@@ -447,7 +447,8 @@ run_print(struct reader *reader, const json_t *end)
                              ".%" PRId64 "%s",
                              mu_field_text_or(end, "node", "unknown"), reader->id,
                              task_index(reader, reader->task),
-                             reader->may_recompute ? "" : "; if it may run again, use --recompute");
+                             reader->may_recompute ? "; to recompute it, run this command again"
+                                                   : "; if it may run again, use --recompute");
             }
             has_warned = true;
             code = progress_await(reader, "the output of task");
