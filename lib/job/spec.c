@@ -6,9 +6,6 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "job/downgrade.h"
-
-enum { PATIENCE_MS = 10 * 1000 };
 
 /* The encoding of release 0.2. */
 static void
@@ -155,34 +152,11 @@ mu_job_spec_read(struct mu_span bytes, struct mu_arena *arena, struct mu_job_spe
     return mu_reader_is_done(&reader) && ret_spec->words_count > 0 ? 0 : -EBADMSG;
 }
 
-bool
-mu_job_order_make(const struct mu_job *job, const struct mu_job_run *run, const char *node,
-                  struct mu_arena *arena, struct mu_job_order *ret_order)
+const char *
+mu_job_kind_name(enum mu_job_kind kind)
 {
-    struct mu_job_spec spec;
+    static const char *const names[] = {
+        [MU_JOB_KIND_ARRAY] = "array", [MU_JOB_KIND_WIDE] = "wide", [MU_JOB_KIND_MAP] = "map"};
 
-    *ret_order = (struct mu_job_order){.number = run->number,
-                                       .job = job->id,
-                                       .part = run->part,
-                                       .parts = job->parts,
-                                       .index = mu_job_task_index(job, run->part),
-                                       .cpu = mu_job_declared_need(job, "cpu"),
-                                       .kind = job->kind,
-                                       .tries = run->tries,
-                                       .due_ms = job->due_ms,
-                                       .limit_ms = job->limit_ms,
-                                       .patience_ms = PATIENCE_MS,
-                                       .node = node,
-                                       .name = job->name,
-                                       .user = job->user,
-                                       .schedule = job->resource[0] ? job->series : "",
-                                       .spec = {.folder = "", .output = ""}};
-    if (mu_job_downgrade_has_lost_indexes(job)) {
-        return true;
-    }
-    if (mu_job_spec_read(job->spec, arena, &spec) < 0) {
-        return false;
-    }
-    ret_order->spec = spec;
-    return true;
+    return names[kind];
 }

@@ -122,15 +122,6 @@ mu_job_entry_has_extensions(const struct mu_job_entry *entry)
            (entry->type == MU_JOB_ENTRY_SUBMIT && mu_job_has_extensions(&entry->job));
 }
 
-const char *
-mu_job_kind_name(enum mu_job_kind kind)
-{
-    static const char *const names[] = {
-        [MU_JOB_KIND_ARRAY] = "array", [MU_JOB_KIND_WIDE] = "wide", [MU_JOB_KIND_MAP] = "map"};
-
-    return names[kind];
-}
-
 enum mu_job_outcome
 mu_job_outcome(const struct mu_job *job)
 {
