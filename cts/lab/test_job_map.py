@@ -155,6 +155,9 @@ class Maps(MapTest):
         self.assertRegex(errors, b"keep failing on remote2.* 127: /opt/slow: command not found")
         self.last_outcome()
         self.assertIn("(slow) keep failing on remote2", self.tool("status").stdout)
+        record = self.good("job", "show", "--full", str(self.jobs("--all")[-1]["id"]))
+        self.assertIn("exit status 127", record)
+        self.assertNotIn("not found", record)  # Other users can read the record.
 
     def test_few_slots_leave_a_broken_node(self):
         self.lab.shell("remote2", "ln -s /bin/echo /opt/rare")

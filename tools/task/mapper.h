@@ -47,6 +47,11 @@ struct mu_mapper_task {
     uint32_t node;
 };
 
+struct mu_mapper_failure {
+    int status;
+    char error[MU_MAPPER_CAUSE_SIZE]; /* Never sent to the cluster, where others could read it. */
+};
+
 struct mu_mapper_file {
     const char *name;
     int fd;
@@ -101,7 +106,7 @@ struct mu_mapper {
     struct mu_index node_numbers;
     const char *node_names[MU_NODES_COUNT_MAX];
     bool is_node_reported[MU_NODES_COUNT_MAX];
-    char node_failures[MU_NODES_COUNT_MAX][MU_MAPPER_CAUSE_SIZE]; /* The last one of each. */
+    struct mu_mapper_failure node_failures[MU_NODES_COUNT_MAX]; /* The last one of each. */
     uint32_t nodes_count;
 
     struct mu_spool inputs;

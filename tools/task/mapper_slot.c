@@ -60,12 +60,12 @@ slot_disconnect(struct mu_mapper_slot *slot)
 static void
 slot_close(struct mu_mapper_slot *slot, enum mu_task_close reason)
 {
-    const char *cause = slot->mapper->node_failures[slot->node];
+    const int status = reason == MU_TASK_CLOSE_DONE
+                           ? mu_mapper_get_status(slot->mapper)
+                           : slot->mapper->node_failures[slot->node].status;
 
-    slot_send(slot, &(struct mu_task_frame){.type = MU_TASK_CLOSE,
-                                            .value = reason,
-                                            .number = (uint64_t)mu_mapper_get_status(slot->mapper),
-                                            .data = {(const unsigned char *)cause, strlen(cause)}});
+    slot_send(slot, &(struct mu_task_frame){
+                        .type = MU_TASK_CLOSE, .value = reason, .number = (uint64_t)status});
     slot->state = MU_MAPPER_SLOT_CLOSED;
     slot->mapper->has_closed_job |= reason == MU_TASK_CLOSE_DONE;
 }
@@ -77,8 +77,9 @@ broken_node_report(struct mu_mapper *mapper, uint32_t node)
         mu_dispatch_is_node_broken(&mapper->dispatch, node)) {
         mapper->is_node_reported[node] = true;
         mu_mapper_warn(
-            "tasks keep failing on %s, but not elsewhere, last with %s; other nodes are preferred",
-            mapper->node_names[node], mapper->node_failures[node]);
+            "tasks keep failing on %s, but not elsewhere, so other nodes are preferred; the last had exit status %d%s%s",
+            mapper->node_names[node], mapper->node_failures[node].status,
+            *mapper->node_failures[node].error ? ": " : "", mapper->node_failures[node].error);
     }
 }
 
@@ -86,16 +87,13 @@ broken_node_report(struct mu_mapper *mapper, uint32_t node)
 static void
 node_failure_record(struct mu_mapper *mapper, uint32_t node, const struct mu_mapper_task *task)
 {
-    unsigned char line[MU_MAPPER_CAUSE_SIZE] = "";
-    char text[MU_MAPPER_CAUSE_SIZE];
-    size_t size = sizeof(line) - 1;
+    struct mu_mapper_failure *failure = &mapper->node_failures[node];
+    size_t size = sizeof(failure->error) - 1;
 
-    (void)!mu_spool_read(&mapper->outputs, &task->errors, &(struct mu_spool_cursor){0}, line,
-                         &size);
-    (void)mu_text_format(text, sizeof(text), "exit status %d%s%.*s", task->status,
-                         size > 0 ? ": " : "", (int)strcspn((const char *)line, "\n"),
-                         (const char *)line);
-    mu_text_clean_to(mapper->node_failures[node], MU_MAPPER_CAUSE_SIZE, text, MU_TEXT_LINE);
+    *failure = (struct mu_mapper_failure){.status = task->status};
+    (void)!mu_spool_read(&mapper->outputs, &task->errors, &(struct mu_spool_cursor){0},
+                         (unsigned char *)failure->error, &size);
+    failure->error[strcspn(failure->error, "\n")] = '\0';
 }
 
 /* The end and the status of the task are set. */

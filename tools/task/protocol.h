@@ -43,7 +43,7 @@ enum mu_task_frame_type {
     MU_TASK_RUN_PIPE, /* The same for a command that reads standard input. */
     MU_TASK_FILE, /* 'data' is a name and 'value' a mode; the runner reads it, and sends EXIT. */
     MU_TASK_DATA, /* Empty at the end of the input. */
-    /* 'value' is an enum mu_task_close; 'number' the map's exit status, or 'data' the cause. */
+    /* 'value' is an enum mu_task_close; 'number' the exit status of the map or a task. */
     MU_TASK_CLOSE,
     MU_TASK_JOIN, /* The runner belongs to the wide job until this connection ends. */
     MU_TASK_FRAME_TYPES_COUNT,

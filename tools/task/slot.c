@@ -127,14 +127,15 @@ close_handle(const struct slot *slot, const struct mu_task_frame *frame)
     slot->task->has_failed = frame->value >= MU_TASK_CLOSE_MOVE;
     switch ((enum mu_task_close)frame->value) {
     case MU_TASK_CLOSE_MOVE:
-        return mu_task_report(slot->task, MU_JOB_STOPPED, "a task has failed with %.*s",
-                              (int)frame->data.size, (const char *)frame->data.data);
+        return mu_task_report(slot->task, MU_JOB_STOPPED, "a task has failed with exit status %d",
+                              (int)frame->number);
     case MU_TASK_CLOSE_DONE:
         return (int)(frame->number & 0xff);
     case MU_TASK_CLOSE_REFUSE:
-        return mu_task_report(slot->task, MU_JOB_REFUSED,
-                              "the tasks of the map have kept failing on this node, last with %.*s",
-                              (int)frame->data.size, (const char *)frame->data.data);
+        return mu_task_report(
+            slot->task, MU_JOB_REFUSED,
+            "the tasks of the map have kept failing on this node, last with exit status %d",
+            (int)frame->number);
     case MU_TASK_CLOSE_YIELD:
         break;
     }
