@@ -131,9 +131,20 @@ class Units(unittest.TestCase):
         run("rm -r /run/systemd/system/muster-guard.service.d && systemctl daemon-reload")
         self.finish_stop()
 
+    def check_exit_during_restart(self):
+        run = self.machine.run
+        run(DELAY_RESTART)
+        run(f"{KILL}; until {AWAITS_RESTART}; do :; done; systemctl stop musterd")
+        run("rm -r /run/systemd/system/muster-guard.service.d && systemctl daemon-reload")
+        run("systemctl stop --no-block muster-guard")
+        self.assert_stopped()
+
     def finish_stop(self):
+        self.machine.run(f"{SERVICE} && rm /run/hold-stop")
+        self.assert_stopped()
+
+    def assert_stopped(self):
         run, wait = self.machine.run, self.machine.wait
-        run(f"{SERVICE} && rm /run/hold-stop")
         wait("systemctl is-active muster-guard | grep -x inactive", "the stop has finished")
         self.assertEqual(run(f"{SERVICE}; pgrep 'musterd|muster-guard'", check=False), "")
         self.assertEqual((self.device.due, self.device.cause), (None, None))
@@ -147,6 +158,7 @@ class Units(unittest.TestCase):
         self.check_kill_during_stop("stop musterd muster-guard.target muster-guard", "-s KILL")
         for units in ("muster-guard", "musterd muster-guard.target muster-guard"):
             self.check_stop_before_restart(units)
+        self.check_exit_during_restart()
 
     def administer(self):
         run, wait = self.machine.run, self.machine.wait

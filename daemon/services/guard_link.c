@@ -309,10 +309,7 @@ mu_guard_link_is_pending(const struct mu_guard_link *link)
 void
 mu_guard_link_send_order(struct mu_guard_link *link, const struct mu_guard_order *order)
 {
-    if (link->fd < 0) {
-        return;
-    }
-    if (mu_core_get_guarding(link->config.core).has_watchdog) {
+    if (link->fd >= 0 && mu_core_get_guarding(link->config.core).has_watchdog) {
         mu_watchdog_yield(link->config.watchdog);
     }
     mu_arena_reset(&link->order_arena);
@@ -320,6 +317,9 @@ mu_guard_link_send_order(struct mu_guard_link *link, const struct mu_guard_order
     link->order_number = order->number;
     link->is_disarming = order->has_policy && !order->is_wanted;
     link->is_obeyed = false;
+    if (link->fd < 0) {
+        return; /* Only the final order comes without a connection; see restarted_guard_await(). */
+    }
     order_flush(link);
     if (link->unsent.size > 0) {
         poll_events_update(link);
@@ -442,6 +442,22 @@ last_order_ack_await(struct mu_guard_link *link)
     }
 }
 
+static void
+restarted_guard_await(struct mu_guard_link *link)
+{
+    const struct mu_instant deadline = mu_instant_after(mu_clock_now(), EXIT_MS);
+
+    while ((link->fd = socket_connect(link)) < 0) {
+        if (mu_instant_is_due(deadline, mu_clock_now())) {
+            mu_log(MU_TRACE_WARNING, "muster-guard is not running; this node can still be reset");
+            return;
+        }
+        (void)poll(NULL, 0, RETRY_MS_MIN);
+    }
+    last_order_ack_await(link);
+    (void)close(link->fd);
+}
+
 void
 mu_guard_link_free(struct mu_guard_link *link)
 {
@@ -453,6 +469,8 @@ mu_guard_link_free(struct mu_guard_link *link)
             last_order_ack_await(link);
         }
         link_close(link);
+    } else if (link->unsent.size > 0) {
+        restarted_guard_await(link);
     }
     mu_loop_timer_disarm(&link->retry);
     mu_loop_timer_disarm(&link->poll);

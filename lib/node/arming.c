@@ -521,7 +521,9 @@ mu_arming_deadline(const struct mu_core *core)
 void
 mu_arming_send_final_order(struct mu_core *core)
 {
-    if (core->arming.is_connected) {
+    /* A guard that is just restarting needs it too, or its own stop would reset the node. */
+    if (core->arming.is_connected ||
+        (core->arming.is_record_bound && guard_order_get(core)->number > 0)) {
         core->arming.work =
             has_exited_while_unmanaged(core) ? MU_GUARD_WORK_SOME : MU_GUARD_WORK_NONE;
         guard_order_send(core);
