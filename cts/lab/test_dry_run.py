@@ -23,7 +23,7 @@ EXEMPT = {
     "fence disk",  # It changes disks; see cts/tools/test_fence_disk.py.
     "api",  # Refuses what would change something.
     "alert test",  # Refused: it tries what is there, and changes nothing of it.
-    "cluster update", "job submit",  # A last --dry-run would belong to their command.
+    "cluster update", "job submit", "job map",  # A last --dry-run would belong to their command.
     "configure commit",  # Needs the draft of a session.
     # Whole machines; see test_setup.py and test_package.py.
     "cluster init", "cluster join", "cluster add", "cluster remove", "cluster adopt",

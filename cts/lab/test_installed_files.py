@@ -93,6 +93,8 @@ class InstalledFiles(unittest.TestCase):
         ports = {("udp" if name in UDP_CONSTANTS else "tcp", int(port))
                  for name, port in re.findall(r'\b(\w*(?:PORT|_port)|0\.0\.0\.0)(?: = | "?|:)(\d{4,5})\b', code)}
         links = int(re.search(r"MU_RINGCONF_LINKS_COUNT_MAX = (\d+)", code)[1])
+        first, count = (int(re.search(rf"MU_TASK_{name} = (\d+)", code)[1]) for name in ("PORT_FIRST", "PORTS_COUNT"))
+        ports |= {("tcp", port) for port in range(first, first + count)}
         self.assertEqual(firewall_services()["muster"],
                          ports | {("udp", COROSYNC_PORT + link) for link in range(links)})
 

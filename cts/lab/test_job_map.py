@@ -170,8 +170,8 @@ class Maps(MapTest):
 
     def test_a_slow_or_suspended_reader_exceeds_no_limit(self):
         process = self.start("--limit", "20", "--once", "--node", "node1", "--", "sh", "-c",
-                             "test $1 = 1 || until test -e /run/read; do sleep 0.1; done; seq 2000000; touch /run/end$1",
-                             "sh", data=numbers(2))
+                             "test $1 = 1 || until test -e /run/read; do sleep 0.1; done;"
+                             " seq 2000000; touch /run/end$1", "sh", data=numbers(2))
         self.lab.wait(lambda: "end1" in self.lab.shell("node1", "ls /run"), "the first task has finished")
         self.lab.run("node1", "touch", "/run/read")
         self.lab.wait(lambda: "end2" in self.lab.shell("node1", "ls /run"), "the second does not wait for the reader")

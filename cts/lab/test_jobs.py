@@ -138,7 +138,7 @@ class BadInput(JobTest):
         done = self.tool("job", "submit", "--dry-run", "--need", "memory=1", "--", "true")
         self.assertEqual(done.stderr, "")
         done = self.tool("configure", "property", "--dry-run", "job-queue-n=atonce=1")
-        self.assertRegex(done.stdout + done.stderr, 'limit "atonce" .* use at-once or per-node')
+        self.assertRegex(done.stdout + done.stderr, 'limit "atonce" .* use at-once, per-node')
 
     def test_a_calendar_that_never_comes_is_refused(self):
         done = self.tool("configure", "primitive", "never", "ocf:muster:schedule", "params",

@@ -84,7 +84,7 @@ class Manual(unittest.TestCase):
                     for command in re.findall(r"`muster ([a-z][^`]*)`", read(guide))}
         self.assertGreater(len(commands), 20)
         for command in commands:
-            done = subprocess.run([PROGRAM, *command.split(), "--help"], check=False,
+            done = subprocess.run([PROGRAM, *command.split(" -- ")[0].split(), "--help"], check=False,
                                   capture_output=True, text=True)
             self.assertEqual(done.returncode, 0, f"{command}: {done.stderr}")
 

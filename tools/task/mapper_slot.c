@@ -175,14 +175,12 @@ idle_slot_serve(struct mu_mapper_slot *slot, bool has_worked)
         slot_close(slot, mu_dispatch_is_node_broken(&mapper->dispatch, slot->node)
                              ? MU_TASK_CLOSE_REFUSE
                              : MU_TASK_CLOSE_DONE);
-    } else if (slot->is_draining && has_work_left) {
-        slot_close(slot, MU_TASK_CLOSE_YIELD);
     } else if (has_worked && has_work_left &&
                mu_dispatch_claim_move(&mapper->dispatch, slot->node, now_ms)) {
         slot_close(slot, MU_TASK_CLOSE_MOVE);
-    } else if (slot->files_count < mapper->files_count) {
+    } else if (!slot->is_draining && slot->files_count < mapper->files_count) {
         file_start(slot);
-    } else if (!(is_old && has_worked) &&
+    } else if (!slot->is_draining && !(is_old && has_worked) &&
                mu_dispatch_take_task(&mapper->dispatch, slot->node,
                                      mapper->backlog_size < MU_MAPPER_BACKLOG_SIZE, now_ms,
                                      &slot->task)) {
@@ -191,7 +189,7 @@ idle_slot_serve(struct mu_mapper_slot *slot, bool has_worked)
             mu_mapper_get_task(mapper, fresh)->output_start = mapper->outputs.size;
         }
         task_start(slot);
-    } else if (is_old && has_work_left) {
+    } else if ((is_old || slot->is_draining) && has_work_left) {
         slot_close(slot, MU_TASK_CLOSE_YIELD);
     }
 }
