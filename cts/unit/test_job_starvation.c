@@ -69,7 +69,8 @@ static struct mu_job
 job_draw(const char *name)
 {
     static const char *const users[] = {"root", "ann", "bob"};
-    struct mu_job job = world_job(users[draw(0, 2)], draw(0, 2) ? 1 : (uint32_t)draw(2, 20));
+    const char *user = users[draw(0, 2)]; /* Apart, as compilers evaluate arguments in any order. */
+    struct mu_job job = world_job(user, draw(0, 2) ? 1 : (uint32_t)draw(2, 20));
 
     job.name = name;
     job.priority = draw(0, 1) ? 0 : draw(-2, 2);
