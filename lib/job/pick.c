@@ -146,6 +146,9 @@ task_try_grant(struct mu_pick *pick, struct mu_pick_turn *turn)
         mu_pick_place_wide_job(pick, turn);
         return;
     }
+    if (turn->verdict == MU_PICK_USER_LIMIT && turn->is_aged) {
+        mu_pick_keep_place_in_queue(pick, turn);
+    }
     if (turn->verdict == MU_PICK_OPEN && is_known_not_to_fit(pick, turn)) {
         turn->verdict = MU_PICK_NO_NODE;
     }

@@ -170,6 +170,8 @@ void mu_pick_add_reservation(struct mu_pick *pick, struct mu_pick_host *host,
 /* Books a reservation only against the limits of the job's queue. */
 void mu_pick_reserve_queue_slot(struct mu_pick *pick, struct mu_pick_host *host,
                                 const struct mu_job *job);
+/* For an aged job at its user's limit, whose queue might be full whenever the user has room. */
+void mu_pick_keep_place_in_queue(struct mu_pick *pick, const struct mu_pick_turn *turn);
 /* Returns the index of the job's queue; the number of queues if it has no limits. */
 uint32_t mu_pick_find_job_queue(const struct mu_job_context *context, const struct mu_job *job);
 bool mu_pick_queue_has_capacity(const struct mu_pick *pick, const struct mu_pick_host *host,

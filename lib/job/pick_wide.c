@@ -145,6 +145,29 @@ mu_pick_count_suitable_hosts(const struct mu_pick *pick, const struct mu_job *jo
     return count;
 }
 
+void
+mu_pick_keep_place_in_queue(struct mu_pick *pick, const struct mu_pick_turn *turn)
+{
+    const struct mu_job_context *context = pick->context;
+
+    if (turn->flow->user->reserved > 0 ||
+        mu_pick_find_job_queue(context, turn->job) == context->queues_count ||
+        long_tasks_count(pick, turn, pick->hosts, context->nodes_count).user >=
+            context->user_limit) {
+        return;
+    }
+    for (uint32_t i = 0; i < context->nodes_count; i++) {
+        bool is_free;
+
+        if (mu_pick_is_host_suitable(&pick->hosts[i], turn->job) &&
+            mu_pick_rate_wide_host(pick, &pick->hosts[i], turn, &is_free) >= 0) {
+            mu_pick_reserve_queue_slot(pick, &pick->hosts[i], turn->job);
+            turn->flow->user->reserved++;
+            return;
+        }
+    }
+}
+
 /* Until its queue admits the job, its nodes are of use to the jobs of other queues. */
 static void
 hosts_reserve(struct mu_pick *pick, struct mu_pick_turn *turn, const struct candidate *candidates,
