@@ -1,6 +1,6 @@
 dnl SPDX-License-Identifier: GPL-2.0-or-later
 AC_PREREQ([2.69])
-AC_INIT([muster], [0.4.0])
+AC_INIT([muster], [0.5.0])
 AC_CONFIG_SRCDIR([lib/base/panic.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_HEADERS([config.h])

@@ -14,7 +14,7 @@
 %global if_booted test ! -d /run/systemd/system ||
 
 Name:           muster
-Version:        0.4.0
+Version:        0.5.0
 Release:        %{package_release}%{?dist}
 Summary:        High-availability cluster manager
 License:        GPL-2.0-or-later

@@ -9,7 +9,7 @@
 
 enum {
     /* The level that this version supports. */
-    MU_FEATURE_LEVEL = 9,
+    MU_FEATURE_LEVEL = 10,
     /* The level of release 0.3, the oldest partner in a mixed cluster. */
     MU_FEATURE_LEVEL_MIN = 8,
     /* The rules of release 0.3. This gate is open in every live cluster. It is closed only in

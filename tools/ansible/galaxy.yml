@@ -2,7 +2,7 @@
 ---
 namespace: muster
 name: cluster
-version: 0.4.0
+version: 0.5.0
 description: Install, form and configure Muster high-availability clusters
 readme: README.md
 authors: [Muster developers]
