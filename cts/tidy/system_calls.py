@@ -29,7 +29,14 @@ RULES = {
                   ("lib/sys/clock.c",), "use sys/clock.h"),
     "rename": Rule(calls("rename(at2?)?"), ("lib/sys/",), "use sys/atomic_file.h"),
     "users": Rule(calls("f?get(pw|gr)(nam|uid|gid|ent)(_r)?|getgrouplist|initgroups"),
-                  ("lib/sys/nss.c", "lib/sys/passwd.c"), "use sys/nss.h or sys/passwd.h"),
+                  ("lib/sys/nss.c", "lib/sys/passwd.c", "lib/sys/privilege.c"),
+                  "use sys/nss.h or sys/passwd.h"),
+    # The other owners act for a user, with all rights of that user, and confine no parser.
+    "privilege": Rule(calls("set(e|re|res|fs)?[ug]id|setgroups|capset|mu_nss_switch_user")
+                      + r"|\b(MU_SYS_SET(GROUPS|RES[UG]ID)|SYS_capset|PR_SET_NO_NEW_PRIVS)\b",
+                      ("lib/sys/privilege.c", "lib/sys/id_calls.h", "lib/sys/nss.",
+                       "lib/sys/spawn.c", "lib/client/act_as.c", "daemon/job/job_command.c",
+                       "daemon/web/account.c"), "use sys/privilege.h"),
     "blocking": Rule(calls(r"mu_nss_\w+"), ("lib/sys/nss.", "lib/client/act_as.c", "tools/",
                                             "agents/", "daemon/web/"),
                      "musterd must not wait for the name service; use sys/passwd.h"),
