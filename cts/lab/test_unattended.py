@@ -88,7 +88,10 @@ class Unattended(Machines):
         self.refused(far, f"{line} --remote", "runs pacemaker_remote")
         far.run("systemctl stop pacemaker_remote")
 
-        remote, first = self.start(far, f"{line} --remote"), self.start(alpha, line)
+        far.run("umask 077; muster cluster add --print-remote-secret --secret-file /root/secret >/root/remote")
+        restricted = init(1, 2, secret="/root/remote")
+        self.refused(far, restricted, "admits only remote nodes")
+        remote, first = self.start(far, f"{restricted} --remote"), self.start(alpha, line)
         self.refused(beta, f"{OTHER} {piped}", "wrong secret")
         self.stall(far, "192.0.2.1")
         self.refused(beta, f"{line} --name other", '--name is "other"')
@@ -103,7 +106,9 @@ class Unattended(Machines):
         self.twice(alpha, "echo property batch-limit=7 | muster configure load update -")
         alpha.run("muster configure show | sed s/batch-limit=7/batch-limit=8/ >/root/all")
         self.twice(alpha, "muster apply /root/all")
-        self.good(far, f"{line} --remote", False)
+        self.assertIn("also admits cluster nodes", str(self.good(far, f"{line} --remote", False)["warnings"]))
+        self.assertEqual(self.good(far, f"{restricted} --remote", False)["warnings"], [])
+        self.assertEqual(beta.run("muster cluster add --print-remote-secret"), far.run("cat /root/remote"))
         self.good(far, "muster cluster join 192.0.2.1 0113-TZ60-0000-000A --remote"
                        " --address 192.0.2.3", False)
         self.good(beta, line, False)

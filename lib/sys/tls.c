@@ -267,8 +267,9 @@ single_key_find(void *user, const char *identity, struct mu_tls_key *ret_key)
 int
 mu_tls_open(int fd, const struct mu_tls_key *key, enum mu_tls_role role, struct mu_tls **ret_tls)
 {
+    const char *identity = role == MU_TLS_CLIENT ? BLOCKING_IDENTITY : MU_TLS_RESTRICTED_IDENTITY;
     /* TLS 1.3 has no second handshake, so the key is not requested after this call. */
-    struct mu_tls_config config = {fd, role == MU_TLS_CLIENT ? BLOCKING_IDENTITY : NULL, key,
+    struct mu_tls_config config = {fd, role == MU_TLS_SERVER ? NULL : identity, key,
                                    single_key_find, &config};
     struct mu_tls *tls = psk_session_new(&config, HANDSHAKE_MS);
     enum mu_tls_fault fault;

@@ -20,7 +20,10 @@ enum { MU_TLS_KEY_SIZE = 32 };
 #define MU_TLS_POLICY_REMEDY \
     "allow AES-128-GCM or ChaCha20-Poly1305 in the crypto policy of both machines"
 
-enum mu_tls_role { MU_TLS_CLIENT, MU_TLS_SERVER };
+/* A restricted client presents this identity, for which a server has a key with fewer rights. */
+#define MU_TLS_RESTRICTED_IDENTITY "muster-restricted"
+
+enum mu_tls_role { MU_TLS_CLIENT, MU_TLS_SERVER, MU_TLS_RESTRICTED_CLIENT };
 
 enum mu_tls_fault {
     MU_TLS_FAULT_NONE,

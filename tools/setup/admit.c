@@ -784,7 +784,10 @@ remote_admit_start(struct mu_tool *tool, int64_t open_ms)
 static int
 secret_set(struct mu_tool *tool)
 {
-    const char *option = mu_arguments_has(tool, "--no-secret") ? "--no-secret" : "--secret-file";
+    bool is_printing = mu_arguments_has(tool, "--print-remote-secret");
+    const char *option = is_printing                             ? "--print-remote-secret"
+                         : mu_arguments_has(tool, "--no-secret") ? "--no-secret"
+                                                                 : "--secret-file";
     bool has_secret = mu_arguments_has(tool, "--secret-file");
     struct mu_setup_machine machine;
     struct mu_tls_key key;
@@ -793,12 +796,15 @@ secret_set(struct mu_tool *tool)
     for (size_t i = 0; i < tool->given.count; i++) {
         const char *other = tool->given.items[i].option->name;
 
-        if (strcmp(other, option) != 0 &&
+        if (strcmp(other, option) != 0 && !(is_printing && strcmp(other, "--secret-file") == 0) &&
             !mu_arguments_find_declaration(mu_arguments_common, other)) {
             return mu_tool_usage(tool, "cannot use %s together with %s", other, option);
         }
     }
-    code = has_secret ? mu_setup_secret_read(tool, &key) : MU_TOOL_OK;
+    if (is_printing) {
+        return mu_setup_secret_print_remote(tool);
+    }
+    code = has_secret ? mu_setup_secret_read(tool, &key, NULL) : MU_TOOL_OK;
     code = code ? code : mu_setup_machine_inspect(tool, &machine);
     if (code || !has_secret) {
         code = code ? code : mu_setup_secret_disable(tool);
@@ -836,7 +842,8 @@ mu_setup_admit_run(struct mu_tool *tool, int argc, char **argv)
                              argv[0]);
     }
     mu_result_set_changed(tool, false);
-    if (mu_arguments_has(tool, "--secret-file") || mu_arguments_has(tool, "--no-secret")) {
+    if (mu_arguments_has(tool, "--secret-file") || mu_arguments_has(tool, "--no-secret") ||
+        mu_arguments_has(tool, "--print-remote-secret")) {
         return secret_set(tool);
     }
     if (mu_arguments_has(tool, "--remote") || mu_arguments_has(tool, "--guest") ||

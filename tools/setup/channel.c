@@ -31,6 +31,8 @@ struct mu_setup_channel {
     /* Only for a connection of a listener, whose socket does not block: */
     int64_t hello_end_ms;
     int handshake_event; /* What the handshake waits for; 0 when it is complete. */
+    const struct mu_tls_key *listener_key;
+    bool is_restricted; /* The client has asked for the remote key. */
 };
 
 int
@@ -41,6 +43,16 @@ mu_setup_channel_derive_key(char *code, struct mu_tls_key *ret_key)
     const gnutls_datum_t with = {salt, sizeof(salt) - 1};
     int error = gnutls_pbkdf2(GNUTLS_MAC_SHA256, &from, &with, ITERATIONS, ret_key->bytes,
                               sizeof(ret_key->bytes));
+
+    return error < 0 ? -EIO : 0;
+}
+
+int
+mu_setup_channel_derive_remote_key(const struct mu_tls_key *key, struct mu_tls_key *ret_key)
+{
+    static const char label[] = "muster remote join";
+    int error = gnutls_hmac_fast(GNUTLS_MAC_SHA256, key->bytes, sizeof(key->bytes), label,
+                                 sizeof(label) - 1, ret_key->bytes);
 
     return error < 0 ? -EIO : 0;
 }
@@ -268,8 +280,15 @@ mu_setup_channel_free(struct mu_setup_channel *channel)
 static enum mu_tls_fault
 listener_key_find(void *user, const char *identity, struct mu_tls_key *ret_key)
 {
-    (void)identity;
-    *ret_key = ((const struct mu_setup_listener *)user)->key;
+    struct mu_setup_channel *channel = user;
+
+    /* A client can offer several identities, so a later one must not lift the restriction. */
+    channel->is_restricted |= strcmp(identity, MU_TLS_RESTRICTED_IDENTITY) == 0;
+    if (!channel->is_restricted) {
+        *ret_key = *channel->listener_key;
+    } else if (mu_setup_channel_derive_remote_key(channel->listener_key, ret_key)) {
+        return MU_TLS_FAULT_NO_KEY;
+    }
     return MU_TLS_FAULT_NONE;
 }
 
@@ -288,22 +307,25 @@ pending_take(struct mu_setup_listener *listener, size_t at)
 static void
 pending_add(struct mu_setup_listener *listener)
 {
+    struct mu_setup_channel *channel = malloc(sizeof(*channel));
     const struct mu_tls_config config = {
         .fd = accept4(listener->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK),
         .find_key = listener_key_find,
-        .user = listener};
+        .user = channel};
     struct mu_tls *tls = config.fd < 0 ? NULL : mu_tls_new(&config);
-    struct mu_setup_channel *channel = tls ? malloc(sizeof(*channel)) : NULL;
 
-    if (!channel) {
+    if (!channel || !tls) {
+        free(channel);
         mu_tls_free(tls);
         return;
     }
     if (listener->count == MU_SETUP_PENDING_COUNT_MAX) {
         mu_setup_channel_free(pending_take(listener, 0));
     }
-    *channel = (struct mu_setup_channel){
-        .tls = tls, .hello_end_ms = mu_clock_now().ms + STALL_MS, .handshake_event = POLLIN};
+    *channel = (struct mu_setup_channel){.tls = tls,
+                                         .hello_end_ms = mu_clock_now().ms + STALL_MS,
+                                         .handshake_event = POLLIN,
+                                         .listener_key = &listener->key};
     listener->pending[listener->count++] = channel;
 }
 
@@ -325,6 +347,11 @@ pending_advance(struct mu_setup_channel *channel, json_t **ret_hello)
         if (count <= 0) {
             return count < 0 ? -EPIPE : -EAGAIN;
         }
+    }
+    if (channel->is_restricted && !json_is_true(json_object_get(*ret_hello, "remote"))) {
+        json_decref(*ret_hello);
+        *ret_hello = NULL;
+        return -EACCES;
     }
     return 0;
 }

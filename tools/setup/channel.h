@@ -24,7 +24,9 @@ enum {
 struct mu_setup_channel;
 
 /* A listening socket, and its connections that have sent no message yet. They advance together,
- * so one that stalls delays no other. If there are too many, the oldest is closed. */
+ * so one that stalls delays no other. If there are too many, the oldest is closed.
+ *
+ * A restricted client proves only the remote key, and its first message must have "remote". */
 struct mu_setup_listener {
     int fd;
     struct mu_tls_key key;
@@ -34,6 +36,10 @@ struct mu_setup_listener {
 
 /* Makes the key for 'code', which takes a moment. 0 or -EIO. */
 MU_NODISCARD int mu_setup_channel_derive_key(char *code, struct mu_tls_key *ret_key);
+
+/* Derives the key that admits only remote nodes, and does not reveal 'key'. 0 or -EIO. */
+MU_NODISCARD int mu_setup_channel_derive_remote_key(const struct mu_tls_key *key,
+                                                    struct mu_tls_key *ret_key);
 
 /* Returns a socket that listens at 'address', or negative errno. */
 MU_NODISCARD int mu_setup_channel_listen(const char *address, uint16_t port);

@@ -189,7 +189,9 @@ host_ask(struct mu_setup_unattended *setup, const char *host)
     if (fd < 0) {
         return fd == -EACCES ? -EPERM : fd;
     }
-    error = mu_setup_channel_open(fd, &setup->key, MU_TLS_CLIENT, &setup->channel);
+    error = mu_setup_channel_open(
+        fd, &setup->key, setup->has_remote_secret ? MU_TLS_RESTRICTED_CLIENT : MU_TLS_CLIENT,
+        &setup->channel);
     if (error) {
         return error;
     }
@@ -256,6 +258,12 @@ mu_setup_contact_ask_all(struct mu_setup_unattended *setup)
         setup->answer = NULL;
         mu_setup_channel_free(setup->channel);
         setup->channel = NULL;
+    }
+    if (rejecting && !setup->is_answered && setup->has_remote_secret) {
+        return mu_tool_fail(setup->tool,
+                            "wrong secret: the machine %s has a different one, or runs release "
+                            "0.4; run \"muster cluster add --print-remote-secret\" there",
+                            rejecting);
     }
     if (rejecting && !setup->is_answered) {
         return mu_tool_fail(setup->tool,

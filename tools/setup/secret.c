@@ -4,12 +4,14 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <gnutls/gnutls.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/encoding.h"
+#include "base/text.h"
 #include "sys/clock.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
@@ -20,6 +22,8 @@
 
 #define SOCKET_UNIT "muster-join.socket"
 #define SERVICE_UNIT "muster-join.service"
+/* A remote secret is this prefix and the remote key in hexadecimal. */
+#define REMOTE_PREFIX "muster-remote-join:"
 
 enum { FILE_SIZE_MAX = 4096, READ_MS = 60000, POLL_MS = 200 };
 
@@ -77,7 +81,27 @@ file_read(struct mu_tool *tool, char buffer[FILE_SIZE_MAX], size_t *ret_size)
 }
 
 static int
-key_derive(struct mu_tool *tool, struct mu_span text, struct mu_tls_key *ret_key)
+remote_key_parse(struct mu_tool *tool, const char *hex, struct mu_tls_key *ret_key,
+                 bool *ret_is_remote)
+{
+    size_t size = sizeof(ret_key->bytes);
+
+    if (!ret_is_remote) {
+        return mu_tool_fail(tool, "this secret admits only remote nodes; join with --remote, or "
+                                  "use the secret of the cluster nodes");
+    }
+    if (strlen(hex) != 2 * size || gnutls_hex2bin(hex, strlen(hex), ret_key->bytes, &size) < 0 ||
+        size != sizeof(ret_key->bytes)) {
+        return mu_tool_fail(tool, "invalid secret: the remote secret is damaged; copy it again "
+                                  "from \"muster cluster add --print-remote-secret\"");
+    }
+    *ret_is_remote = true;
+    return MU_TOOL_OK;
+}
+
+static int
+key_derive(struct mu_tool *tool, struct mu_span text, struct mu_tls_key *ret_key,
+           bool *ret_is_remote)
 {
     struct mu_errbuf ignored;
     const char *problem;
@@ -93,6 +117,9 @@ key_derive(struct mu_tool *tool, struct mu_span text, struct mu_tls_key *ret_key
     }
     secret = mu_arena_strndup(&tool->arena, (const char *)text.data, text.size);
     secret += strspn(secret, " \t\r\n");
+    if (strncmp(secret, REMOTE_PREFIX, strlen(REMOTE_PREFIX)) == 0) {
+        return remote_key_parse(tool, secret + strlen(REMOTE_PREFIX), ret_key, ret_is_remote);
+    }
     problem = mu_invite_check_secret(secret);
     if (!problem && mu_setup_channel_derive_key(secret, ret_key)) {
         problem = "GnuTLS cannot derive a key from it";
@@ -106,13 +133,16 @@ key_derive(struct mu_tool *tool, struct mu_span text, struct mu_tls_key *ret_key
 }
 
 int
-mu_setup_secret_read(struct mu_tool *tool, struct mu_tls_key *ret_key)
+mu_setup_secret_read(struct mu_tool *tool, struct mu_tls_key *ret_key, bool *ret_is_remote)
 {
     char *buffer = mu_arena_new(&tool->arena, char, FILE_SIZE_MAX);
     size_t size = 0;
     int code = file_read(tool, buffer, &size);
 
-    code = code ? code : key_derive(tool, mu_tool_span(buffer, size), ret_key);
+    if (ret_is_remote) {
+        *ret_is_remote = false;
+    }
+    code = code ? code : key_derive(tool, mu_tool_span(buffer, size), ret_key, ret_is_remote);
     explicit_bzero(buffer, FILE_SIZE_MAX);
     return code;
 }
@@ -130,6 +160,32 @@ mu_setup_secret_load(struct mu_tool *tool, struct mu_tls_key *ret_key)
     memcpy(ret_key->bytes, bytes, size);
     explicit_bzero(bytes, size);
     return true;
+}
+
+int
+mu_setup_secret_print_remote(struct mu_tool *tool)
+{
+    const char *text = REMOTE_PREFIX;
+    struct mu_tls_key remote;
+    struct mu_tls_key key;
+
+    if (mu_arguments_has(tool, "--secret-file")) {
+        if (mu_setup_secret_read(tool, &key, NULL)) {
+            return MU_TOOL_FAILED;
+        }
+    } else if (!mu_setup_secret_load(tool, &key)) {
+        return mu_tool_fail(tool, "cannot read " MU_SETUP_SECRET_PATH "; run this command as root "
+                                  "on a node that accepts a secret, or use --secret-file");
+    }
+    if (mu_setup_channel_derive_remote_key(&key, &remote)) {
+        return mu_tool_fail(tool, "cannot derive the remote secret: GnuTLS lacks HMAC-SHA256");
+    }
+    for (size_t i = 0; i < sizeof(remote.bytes); i++) {
+        text = mu_text_make(&tool->arena, "%s%02x", text, remote.bytes[i]);
+    }
+    mu_output_line(text);
+    mu_result_add(tool, json_pack("{s:s}", "remote_secret", text));
+    return MU_TOOL_OK;
 }
 
 int

@@ -17,8 +17,13 @@
 
 enum { MU_SETUP_SECRET_PORT = 5407 }; /* Also in muster-join.socket. */
 
-/* Reads the file of --secret-file, and refuses a weak secret. */
-MU_NODISCARD int mu_setup_secret_read(struct mu_tool *tool, struct mu_tls_key *ret_key);
+/* Reads the file of --secret-file, and refuses a weak secret. If 'ret_is_remote' is null, it also
+ * refuses a remote secret, which admits only remote nodes. */
+MU_NODISCARD int mu_setup_secret_read(struct mu_tool *tool, struct mu_tls_key *ret_key,
+                                      bool *ret_is_remote);
+
+/* Prints the remote secret that belongs to --secret-file, or else to the key of this node. */
+MU_NODISCARD int mu_setup_secret_print_remote(struct mu_tool *tool);
 
 /* Reads the key that this node accepts. Returns false if there is none. */
 MU_NODISCARD bool mu_setup_secret_load(struct mu_tool *tool, struct mu_tls_key *ret_key);

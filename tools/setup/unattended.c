@@ -269,6 +269,12 @@ remote_run(struct mu_setup_unattended *setup)
 {
     const char *host = local_host_find(setup);
 
+    if (!host && !setup->has_remote_secret) {
+        mu_tool_warn(setup->tool,
+                     "this secret also admits cluster nodes, so this machine can become root on "
+                     "all nodes; give remote nodes the secret from \"muster cluster add "
+                     "--print-remote-secret\" instead");
+    }
     return host ? mu_tool_fail(setup->tool,
                                "this machine is listed as the cluster node %s, so it cannot be a "
                                "remote node; remove it from the list, or install the package "
@@ -288,7 +294,9 @@ mu_setup_unattended_run(struct mu_tool *tool, const char *hosts)
     setup->end_ms = mu_clock_now().ms + mu_tool_timeout_ms(tool, SETUP_MS);
     code = hosts_parse(setup, hosts);
     code = code ? code : mu_setup_self_fencing_parse_args(tool, &setup->self_fencing);
-    code = code ? code : mu_setup_secret_read(tool, &setup->key);
+    code = code ? code
+                : mu_setup_secret_read(tool, &setup->key,
+                                       is_remote ? &setup->has_remote_secret : NULL);
     code = code || tool->is_dry_run ? code : lock_take(setup);
     code = code ? code : mu_setup_machine_inspect(tool, &setup->machine);
     if (code) {

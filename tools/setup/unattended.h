@@ -26,6 +26,7 @@ struct mu_setup_unattended {
     struct mu_setup_machine machine;
     struct mu_setup_self_fencing self_fencing;
     struct mu_tls_key key;
+    bool has_remote_secret;       /* The key admits only remote nodes. */
     MU_VEC(const char *) hosts;   /* The listed machines, by name or address. */
     const char *unlisted;         /* One more machine to ask, or null. */
     struct mu_ringconf_node node; /* This machine; it has no address until that is known. */

@@ -17,7 +17,12 @@ options:
     type: list
     elements: str
     required: true
-  secret: {type: str, required: true, description: The secret with which machines join.}
+  secret:
+    description:
+      - The secret with which machines join. For a remote node, pass it through the filter
+        C(muster.cluster.remote_secret).
+    type: str
+    required: true
   name: {type: str, description: The name of the cluster.}
   address: {type: list, elements: str, description: This node's address on each link.}
   failover: {type: str, description: "C(fast), C(normal) or C(patient)."}
@@ -43,7 +48,21 @@ result:
   type: dict
 """
 
+import os
+
 from ansible_collections.muster.cluster.plugins.module_utils.command import MusterModule
+
+
+def check_remote_secret(module: MusterModule) -> None:
+    """Ends the module on a machine of release 0.4, which would report a wrong secret."""
+    program = module.get_bin_path("muster")
+    if not program or not module.run_command([program, "--version"])[1].startswith("muster 0.4."):
+        return
+    if module.read_status().status and not os.path.exists("/etc/muster/remote.key"):
+        module.fail_json(msg="cannot join: release 0.4 does not support remote secrets; upgrade Muster on this "
+                             "machine or, if you trust it, set muster_remote_secret to the value of muster_secret")
+    module.warn("cannot compare the options with the cluster: this remote node runs release 0.4; upgrade it")
+    module.exit_json(changed=False)
 
 
 def main() -> None:
@@ -56,6 +75,8 @@ def main() -> None:
     arguments = ["cluster", "init", "--secret-file=-", *module.format_options(*options)]
     if module.params["self_fencing"] is False:
         arguments.append("--no-self-fencing")
+    if module.params["secret"].startswith("muster-remote-join:"):
+        check_remote_secret(module)
     module.change_machine(arguments, module.params["secret"])
 
 

@@ -5,5 +5,6 @@ muster_nodes: "{{ groups.muster | default([]) }}"
 muster_remote_nodes: "{{ groups.muster_remote | default([]) }}"
 muster_packages: []
 muster_fence_params: {}
+muster_accept_joins: true
 muster_firewalld: true
 muster_timeout: 300

@@ -11,6 +11,15 @@ argument_specs:
         description: The secret with which machines join, as from C(openssl rand -hex 16).
         required: true
         no_log: true
+      muster_remote_secret:
+        description:
+          - The secret that remote nodes get. The default is derived from I(muster_secret), and admits
+            no cluster node. In a cluster of release 0.4, it is I(muster_secret) itself.
+        no_log: true
+      muster_accept_joins:
+        description: If false, no machine joins, and the cluster nodes close TCP port 5407.
+        type: bool
+        default: true
       muster_nodes:
         description: The inventory names of the cluster nodes. The default is the group C(muster).
         type: list

@@ -1,9 +1,28 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 ---
+# A cluster node answers this, because a remote node could lie in order to get the other secret.
+- name: Check whether the cluster supports remote secrets
+  ansible.builtin.command: muster --version
+  delegate_to: "{{ (muster_nodes | select('in', ansible_play_hosts) | list + muster_nodes) | first }}"
+  register: __muster_release
+  when: __muster_is_remote and muster_accept_joins | bool and muster_remote_secret is undefined
+  check_mode: false
+  changed_when: false
+  failed_when: false # In check mode, Muster might not be installed.
+  ignore_unreachable: true
+
+- name: Close the join port
+  ansible.builtin.command: muster cluster add --no-secret --format=json {{ '--dry-run' if __muster_is_check else '' }}
+  register: __muster_closed
+  when: not __muster_is_remote and not muster_accept_joins | bool
+  check_mode: false
+  changed_when: __muster_closed.rc == 0 and (__muster_closed.stdout | from_json).changed
+
 - name: Preview the membership
+  when: muster_accept_joins | bool
   muster.cluster.member: &member
     nodes: "{{ __muster_addresses.split() }}"
-    secret: "{{ muster_secret }}"
+    secret: "{{ (muster_remote_secret | default(__muster_remote_secret)) if __muster_is_remote else muster_secret }}"
     name: "{{ muster_name | default(omit) }}"
     address: "{{ muster_address | default(omit) }}"
     failover: "{{ muster_failover | default(omit) }}"

@@ -2,6 +2,9 @@
 ---
 __muster_is_check: "{{ __muster_probe is skipped }}"
 __muster_is_remote: "{{ inventory_hostname in muster_remote_nodes }}"
+__muster_remote_secret: >-
+  {{ muster_secret if __muster_release.stdout | default('') is match('muster 0[.]4[.]')
+     else muster_secret | muster.cluster.remote_secret }}
 # The name of both the package and the firewalld service.
 __muster_base: "{{ 'muster-remote' if __muster_is_remote else 'muster' }}"
 __muster_has_console: "{{ muster_console is defined and not __muster_is_remote }}"
