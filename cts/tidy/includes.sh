@@ -15,7 +15,7 @@ complain() {
 }
 
 for layer in base doc wire guard load model sched explain whatif job remote replica alert node show api \
-    procedure drill recording crm adopt; do
+    procedure review drill recording crm adopt; do
     [ -d "lib/$layer" ] || continue
     case $layer in
     base) known='base' ;;
@@ -33,12 +33,13 @@ for layer in base doc wire guard load model sched explain whatif job remote repl
     remote) known='base load wire model job remote' ;;
     replica) known='base load guard doc wire model sched job replica' ;;
     procedure) known='base load wire model sched whatif crm job replica procedure' ;;
+    review) known='base load wire guard doc model sched explain whatif job crm replica procedure review' ;;
     drill) known='base model sched explain replica drill' ;;
     alert) known='base guard doc wire model replica alert' ;;
     node) known='base load guard doc wire model sched job remote replica node' ;;
     show) known='base load guard doc wire model sched explain whatif job replica procedure alert node show' ;;
     recording) known='base doc wire model explain job replica node show recording' ;;
-    api) known='base load guard doc wire model job remote replica procedure node show recording api' ;;
+    api) known='base load guard doc wire model job remote replica procedure review node show recording api' ;;
     esac
     for file in $(find "lib/$layer" -name '*.[ch]' -o -name '*.def' | sort); do
         # shellcheck disable=SC2013  # names of headers hold no blanks

@@ -154,6 +154,7 @@ intentions_find(struct endings *endings, const struct mu_overrides *overrides)
 
     for (uint32_t i = 0; i < overrides->count; i++) {
         const struct mu_override *one = &overrides->items[i];
+        enum mu_intent_progress progress;
 
         if (!one->is_once || one->until_ms <= core->wall_ms) {
             continue;
@@ -173,16 +174,11 @@ intentions_find(struct endings *endings, const struct mu_overrides *overrides)
                 mu_core_make_snapshot(core, &core->scratch, core->wall_ms);
             plan = mu_sched_plan(&core->scratch, snapshot, MU_SCHED_AHEAD);
         }
-        if (mu_intent_is_met(one, snapshot, plan)) {
-            if (one->role != MU_ROLE_PROMOTED ||
-                (is_idle && mu_plan_is_empty(plan) &&
-                 mu_intent_is_move_stable(&core->scratch, one, snapshot))) {
-                end_add(endings, one,
-                        one->kind == MU_OVERRIDE_RESTART
-                            ? "has finished its stop phase"
-                            : "completed");
-            }
-        } else if (is_idle && mu_plan_is_empty(plan)) {
+        progress = mu_intent_evaluate(&core->scratch, one, snapshot, plan, is_idle);
+        if (progress == MU_INTENT_COMPLETE) {
+            end_add(endings, one,
+                    one->kind == MU_OVERRIDE_RESTART ? "has finished its stop phase" : "completed");
+        } else if (progress == MU_INTENT_FAILED) {
             end_add(endings, one, "failed: the cluster became idle without completing it");
         }
     }

@@ -98,21 +98,42 @@ answer_find(const struct mu_apply *apply)
                    outcome->type == MU_OUTCOME_ANSWER);
 }
 
+static void
+config_change(struct mu_apply *apply, const struct mu_request *request)
+{
+    struct mu_body_config config = mu_body_config_make(request);
+    struct mu_apply_draft draft = {0};
+
+    if (mu_state_level(apply->state) < MU_FEATURE_WRITERS) {
+        config.source = MU_SOURCE_EXTERNAL;
+    }
+    others_settle(apply->state, apply->scratch);
+    mu_arena_init(&draft.arena, apply->state->config_arena->size_max);
+    apply->draft = &draft;
+    mu_apply_config(apply, &config);
+    draft.has_part = false; /* A part would modify the configuration that a snapshot borrows. */
+    proposals_store(apply);
+    apply->draft = NULL;
+    mu_arena_done(&draft.arena);
+}
+
 int
 mu_state_dump_change(struct mu_state *state,
                      const struct mu_request *request, int64_t wall_ms,
                      struct mu_arena *scratch, const char **ret_text)
 {
     const struct mu_body_request body = mu_body_request_make(request, wall_ms);
-    struct mu_apply apply = {.state = state, .scratch = scratch};
+    const struct mu_state_node *origin = mu_state_find_node(state, request->remote_id);
+    struct mu_apply apply = {
+        .state = state, .scratch = scratch, .sender_id = origin ? origin->executor_id : 0};
     const struct mu_outcome *answer;
 
+    /* A second request on the same state is no repetition of the first. */
+    while (mu_state_find_request(state, apply.sender_incarnation, request->request)) {
+        apply.sender_incarnation++;
+    }
     if (request->type == MU_REQUEST_CONFIG) {
-        struct mu_body_config config = mu_body_config_make(request);
-
-        others_settle(state, scratch);
-        mu_apply_config(&apply, &config);
-        proposals_store(&apply);
+        config_change(&apply, request);
     } else {
         mu_apply_request(&apply, &body);
     }

@@ -104,9 +104,10 @@ mu_intent_is_met(const struct mu_override *override, const struct mu_snapshot *s
            (!places.is_elsewhere || may_run_on_several_nodes(snapshot->config, override->resource));
 }
 
-bool
-mu_intent_is_move_stable(struct mu_arena *arena, const struct mu_override *override,
-                         const struct mu_snapshot *snapshot)
+/* A completed move is stable if its resource would have no actions without the constraint. */
+static bool
+is_move_stable(struct mu_arena *arena, const struct mu_override *override,
+               const struct mu_snapshot *snapshot)
 {
     struct mu_config config = *snapshot->config;
     struct mu_snapshot without = *snapshot;
@@ -123,4 +124,19 @@ mu_intent_is_move_stable(struct mu_arena *arena, const struct mu_override *overr
     config.locations_count = count;
     without.config = &config;
     return mu_intent_is_met(override, &without, mu_sched_plan(arena, &without, 0));
+}
+
+enum mu_intent_progress
+mu_intent_evaluate(struct mu_arena *arena, const struct mu_override *override,
+                   const struct mu_snapshot *snapshot, const struct mu_plan *plan, bool is_idle)
+{
+    bool is_settled = is_idle && mu_plan_is_empty(plan);
+
+    if (!mu_intent_is_met(override, snapshot, plan)) {
+        return is_settled ? MU_INTENT_FAILED : MU_INTENT_PENDING;
+    }
+    return override->role != MU_ROLE_PROMOTED ||
+                   (is_settled && is_move_stable(arena, override, snapshot))
+               ? MU_INTENT_COMPLETE
+               : MU_INTENT_PENDING;
 }

@@ -18,10 +18,17 @@
 bool mu_intent_is_met(const struct mu_override *override, const struct mu_snapshot *snapshot,
                       const struct mu_plan *plan);
 
-/* Returns whether a completed move is stable: without its constraint, its resource would have no
- * actions. */
-bool mu_intent_is_move_stable(struct mu_arena *arena, const struct mu_override *override,
-                              const struct mu_snapshot *snapshot);
+enum mu_intent_progress {
+    MU_INTENT_PENDING,
+    MU_INTENT_COMPLETE,
+    MU_INTENT_FAILED, /* The cluster has become idle without completing it. */
+};
+
+/* Returns whether the intention 'override' is over. 'is_idle': no earlier plan is still running. */
+enum mu_intent_progress mu_intent_evaluate(struct mu_arena *arena,
+                                           const struct mu_override *override,
+                                           const struct mu_snapshot *snapshot,
+                                           const struct mu_plan *plan, bool is_idle);
 
 /* Returns whether the primitive at index 'primitive' is the resource at index
  * 'resource' or in it. */

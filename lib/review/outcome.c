@@ -1,0 +1,302 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "review/outcome.h"
+
+#include <string.h>
+
+#include "base/array.h"
+#include "base/index.h"
+#include "base/text.h"
+#include "model/params.h"
+#include "model/remote_salt.h"
+#include "replica/remotes.h"
+#include "replica/safety.h"
+#include "replica/state_dump.h"
+#include "sched/sched.h"
+
+/* The history shows the state if its newest operation has succeeded. */
+static bool
+is_state_known(const struct mu_status_resource *resource)
+{
+    return MU_ANY(op, resource->ops, resource->ops_count,
+                  !op->is_failure && op->call_id > 0 &&
+                      !MU_ANY(other, resource->ops, resource->ops_count,
+                              other->is_failure && other->call_id >= op->call_id));
+}
+
+static struct mu_status_resource
+drop_failures(struct mu_arena *arena, struct mu_status_resource resource)
+{
+    struct mu_status_op *ops =
+        mu_arena_copy(arena, resource.ops, resource.ops_count * sizeof(*ops));
+
+    MU_KEEP_IF(op, ops, resource.ops_count, !op->is_failure);
+    resource.ops = ops;
+    return resource;
+}
+
+/* The probes after a cleanup find each resource in its last known state. The scheduler alone would
+ * take all of them for stopped. The histories of both nodes are sorted by ID. */
+static void
+restore_histories(struct mu_arena *arena, const struct mu_status_node *before,
+                  struct mu_status_node *after)
+{
+    struct mu_status_resource *all = mu_arena_new(
+        arena, struct mu_status_resource, before->resources_count + after->resources_count + 1);
+    uint32_t count = 0;
+    uint32_t at = 0;
+
+    for (uint32_t i = 0; i < before->resources_count; i++) {
+        const struct mu_status_resource *was = &before->resources[i];
+
+        if (at < after->resources_count && strcmp(after->resources[at].id, was->id) == 0) {
+            all[count++] = after->resources[at++];
+        } else if (is_state_known(was)) {
+            all[count++] = drop_failures(arena, *was);
+        }
+    }
+    after->resources = all;
+    after->resources_count = count;
+}
+
+bool
+mu_outcome_has_released(const struct mu_review_outcome *outcome, const struct mu_status_flight *op)
+{
+    const struct mu_status *before = outcome->before ? outcome->before->status : NULL;
+
+    return !before || !MU_ANY(old, before->flights, before->flights_count, old->op_id == op->op_id);
+}
+
+/* A request can release actions that were waiting. They are planned as its effects. */
+static const struct mu_snapshot *
+make_plan_input(const struct mu_review_outcome *outcome, enum mu_request_type type)
+{
+    struct mu_arena *arena = outcome->arena;
+    struct mu_snapshot *snapshot = mu_arena_copy(arena, outcome->applied, sizeof(*snapshot));
+    struct mu_status *status = mu_arena_copy(arena, snapshot->status, sizeof(*status));
+
+    status->flights =
+        mu_arena_copy(arena, status->flights, status->flights_count * sizeof(*status->flights));
+    MU_KEEP_IF(op, status->flights, status->flights_count, !mu_outcome_has_released(outcome, op));
+    if (type == MU_REQUEST_CLEANUP && outcome->before) {
+        status->nodes =
+            mu_arena_copy(arena, status->nodes, status->nodes_count * sizeof(*status->nodes));
+        for (uint32_t i = 0; i < status->nodes_count; i++) {
+            restore_histories(arena, &outcome->before->status->nodes[i], &status->nodes[i]);
+        }
+    }
+    snapshot->status = status;
+    return snapshot;
+}
+
+/* Returns the address and the key salt with which 'name' is connected, or null. */
+static const char *
+describe_endpoint(struct mu_arena *arena, const struct mu_snapshot *snapshot, const char *name)
+{
+    const struct mu_config_node *entry =
+        snapshot ? mu_config_find_node(snapshot->config, name) : NULL;
+    struct mu_params_context context;
+    const char *server;
+    const char *port;
+    const char *salt;
+
+    if (!entry || entry->connection == MU_CONFIG_NONE) {
+        return NULL;
+    }
+    context = (struct mu_params_context){
+        .config = snapshot->config, .resource = entry->connection, .now_ms = snapshot->now_ms};
+    server = mu_params_lookup_param(&context, "server");
+    port = mu_params_lookup_param(&context, "port");
+    salt = mu_params_lookup_meta(&context, MU_REMOTE_SALT_NAME);
+    return mu_text_make(arena, "%s %s %s", server ? server : name, port ? port : "",
+                        salt ? salt : "");
+}
+
+/* Returns under which condition the change gets 'node' fenced, with the remedy; or null. */
+static const char *
+describe_fencing_risk(const struct mu_review_outcome *outcome, const struct mu_state *state,
+                      const struct mu_state_node *node)
+{
+    const char *old;
+    const char *new;
+
+    if (mu_state_is_left_alone(node) && !mu_safety_is_left_alone(state, node)) {
+        return "unless its daemon returns: it left with resources that would be managed again; "
+               "start Muster on that node first";
+    }
+    if (node->remote.kind != MU_REMOTE_KIND_REMOTE) {
+        return NULL;
+    }
+    old = describe_endpoint(outcome->arena, outcome->before, node->name);
+    new = describe_endpoint(outcome->arena, outcome->after, node->name);
+    if (!old && new && node->state == MU_NODE_STATE_UNKNOWN) {
+        return "if it does not answer, and resources would wait for that: a remote node that is "
+               "added together with resources might already run them; add its connection in a "
+               "separate change, or leave it out";
+    }
+    if (old && new &&strcmp(old, new) != 0 && !mu_remotes_runs_nothing(state, node)) {
+        return "if it does not answer with the changed address or key of its connection; put the "
+               "node in standby first";
+    }
+    return NULL;
+}
+
+static void
+list_fencings(struct mu_review_outcome *outcome, const struct mu_state *state)
+{
+    const struct mu_status *status = outcome->applied->status;
+
+    /* No plan has the requested fencing of a node that is offline or in maintenance. */
+    for (uint32_t i = 0; i < status->flights_count; i++) {
+        const struct mu_status_flight *one = &status->flights[i];
+
+        if (!one->op.resource && strcmp(one->op.name, "on") != 0 &&
+            mu_outcome_has_released(outcome, one)) {
+            *mu_vec_add(outcome->arena, &outcome->fencings) =
+                (struct mu_disruption){.kind = MU_DISRUPTION_FENCE,
+                                       .node = status->nodes[one->node].name,
+                                       .primitive = MU_CONFIG_NONE};
+        }
+    }
+    for (uint32_t i = 0; state->config->options.fencing_enabled && i < state->nodes_count; i++) {
+        const char *name = state->nodes[i].name;
+        const char *risk = describe_fencing_risk(outcome, state, &state->nodes[i]);
+
+        if (risk) {
+            *mu_vec_add(outcome->arena, &outcome->fencings) = (struct mu_disruption){
+                .kind = MU_DISRUPTION_POSSIBLE_FENCE,
+                .node = name,
+                .primitive = MU_CONFIG_NONE,
+                .warning =
+                    mu_text_make(outcome->arena, "node \"%s\" would be fenced %s", name, risk)};
+        }
+    }
+}
+
+struct mu_review_outcome *
+mu_outcome_apply(struct mu_state *state, const struct mu_request *request, uint32_t coordinator,
+                 int64_t wall_ms, struct mu_arena *arena)
+{
+    struct mu_review_outcome *outcome = mu_arena_new(arena, struct mu_review_outcome, 1);
+
+    outcome->arena = arena;
+    outcome->before = mu_state_make_snapshot(state, coordinator, wall_ms, arena);
+    /* A new configuration resets its arena, but 'before' still needs the old configuration. */
+    state->config_arena = mu_arena_new_child(arena, state->config_arena->size_max);
+    outcome->error = mu_state_dump_change(state, request, wall_ms, arena, &outcome->answer);
+    if (outcome->error == 0 && state->config) {
+        outcome->applied = mu_state_make_snapshot(state, coordinator, wall_ms, arena);
+        outcome->after = make_plan_input(outcome, request->type);
+        outcome->xml = state->config_xml;
+        list_fencings(outcome, state);
+    }
+    return outcome;
+}
+
+const struct mu_plan *
+mu_outcome_get_plan(struct mu_review_outcome *outcome)
+{
+    if (!outcome->plan) {
+        outcome->plan = mu_sched_plan(outcome->arena, outcome->after, MU_SCHED_AHEAD);
+    }
+    return outcome->plan;
+}
+
+const struct mu_plan_chain *
+mu_outcome_get_chain(struct mu_review_outcome *outcome)
+{
+    if (!outcome->chain) {
+        outcome->chain = mu_plan_chain_make(outcome->arena, outcome->after,
+                                            mu_outcome_get_plan(outcome), outcome->xml);
+    }
+    return outcome->chain;
+}
+
+/* Returns false if 'action' disrupts nothing. */
+static bool
+classify_action(const struct mu_action *action, enum mu_disruption_kind *ret_kind)
+{
+    static const struct {
+        enum mu_task task;
+        enum mu_disruption_kind kind;
+    } kinds[] = {
+        {MU_TASK_FENCE_REBOOT, MU_DISRUPTION_FENCE}, {MU_TASK_FENCE_OFF, MU_DISRUPTION_FENCE},
+        {MU_TASK_STOP, MU_DISRUPTION_STOP},          {MU_TASK_DEMOTE, MU_DISRUPTION_DEMOTE},
+        {MU_TASK_PROMOTE, MU_DISRUPTION_PROMOTE},    {MU_TASK_MIGRATE_TO, MU_DISRUPTION_MIGRATE},
+    };
+
+    for (size_t i = 0; action->kind != MU_ACTION_PSEUDO && i < MU_COUNT(kinds); i++) {
+        if (kinds[i].task == action->task) {
+            *ret_kind = kinds[i].kind;
+            return !action->in_flight;
+        }
+    }
+    *ret_kind = MU_DISRUPTION_FENCE;
+    return mu_plan_is_implied_fencing(action);
+}
+
+static const char *
+instance_name(const struct mu_action *action)
+{
+    return action->instance ? action->instance : action->op.resource;
+}
+
+static void
+add_disruptions(struct mu_arena *arena, const struct mu_plan_step *step, mu_disruptions *list)
+{
+    const struct mu_plan *plan = step->expected;
+    struct mu_index migrated;
+
+    mu_index_init(&migrated, arena);
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        if (plan->actions[i].kind == MU_ACTION_RESOURCE &&
+            plan->actions[i].task == MU_TASK_MIGRATE_FROM) {
+            (void)mu_index_add(&migrated, instance_name(&plan->actions[i]), i);
+        }
+    }
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        const struct mu_action *action = &plan->actions[i];
+        struct mu_disruption one = {.primitive = MU_CONFIG_NONE};
+
+        if (!classify_action(action, &one.kind) ||
+            (one.kind == MU_DISRUPTION_STOP &&
+             mu_index_find(&migrated, instance_name(action)) != MU_INDEX_NONE)) {
+            continue;
+        }
+        one.node = step->snapshot->status->nodes[action->node].name;
+        if (one.kind != MU_DISRUPTION_FENCE) {
+            one.resource = action->op.resource;
+            one.primitive = action->primitive;
+        } else if (MU_ANY(other, list->items, list->count,
+                          other->kind == one.kind && strcmp(other->node, one.node) == 0)) {
+            continue;
+        }
+        *mu_vec_add(arena, list) = one;
+    }
+}
+
+mu_disruptions
+mu_outcome_list_disruptions(struct mu_review_outcome *outcome)
+{
+    const struct mu_plan_chain *chain = mu_outcome_get_chain(outcome);
+    mu_disruptions list = {0};
+
+    for (size_t i = 0; i < outcome->fencings.count; i++) {
+        *mu_vec_add(outcome->arena, &list) = outcome->fencings.items[i];
+    }
+    for (uint32_t i = 0; i < chain->count; i++) {
+        add_disruptions(outcome->arena, &chain->steps[i], &list);
+    }
+    return list;
+}
+
+const char *
+mu_outcome_disruption_name(enum mu_disruption_kind kind)
+{
+    static const char *const names[] = {
+        [MU_DISRUPTION_FENCE] = "fence",     [MU_DISRUPTION_POSSIBLE_FENCE] = "possible-fence",
+        [MU_DISRUPTION_STOP] = "stop",       [MU_DISRUPTION_DEMOTE] = "demote",
+        [MU_DISRUPTION_PROMOTE] = "promote", [MU_DISRUPTION_MIGRATE] = "migrate",
+    };
+
+    return names[kind];
+}

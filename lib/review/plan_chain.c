@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "review/plan_chain.h"
+
+#include "doc/doc.h"
+#include "explain/annotate.h"
+#include "sched/inject_plan.h"
+#include "sched/intent.h"
+
+struct builder {
+    struct mu_arena *arena;
+    struct mu_span xml;
+    struct mu_doc *doc; /* It is parsed when the first override ends. */
+    bool has_reasons;
+};
+
+const struct mu_status_node *
+mu_plan_chain_find_connected(const struct mu_snapshot *snapshot, const struct mu_action *action)
+{
+    const struct mu_config *config = snapshot->config;
+    uint32_t index = MU_CONFIG_NONE;
+
+    if (action->kind == MU_ACTION_RESOURCE && action->task == MU_TASK_START &&
+        action->primitive != MU_PLAN_NONE) {
+        index = config->resources[action->primitive].remote_node;
+    }
+    if (index == MU_CONFIG_NONE || config->nodes[index].remote_kind != MU_REMOTE_KIND_REMOTE) {
+        return NULL;
+    }
+    index = mu_status_find_node(snapshot->status, config->nodes[index].name);
+    return index != MU_CONFIG_NONE &&
+                   snapshot->status->nodes[index].remote_state != MU_REMOTE_STATE_ONLINE
+               ? &snapshot->status->nodes[index]
+               : NULL;
+}
+
+static bool
+is_unreachable(const struct mu_status_node *node)
+{
+    return node && node->avoid && node->remote_state != MU_REMOTE_STATE_ONLINE;
+}
+
+static const struct mu_plan *
+drop_retries(struct mu_arena *arena, const struct mu_plan_step *step)
+{
+    const struct mu_plan *plan = step->plan;
+    const char **causes = mu_arena_new(arena, const char *, plan->actions_count + 1);
+    bool has_retry = false;
+
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        if (is_unreachable(mu_plan_chain_find_connected(step->snapshot, &plan->actions[i]))) {
+            causes[i] = "the remote node is unreachable";
+            has_retry = true;
+        }
+    }
+    if (!has_retry) {
+        return plan;
+    }
+    mu_plan_propagate(plan, causes);
+    return mu_plan_without(arena, plan, causes);
+}
+
+static struct mu_plan_step
+plan_step(const struct builder *builder, const struct mu_snapshot *snapshot, unsigned flags)
+{
+    flags |= MU_SCHED_AHEAD;
+    return (struct mu_plan_step){.snapshot = snapshot,
+                                 .plan = builder->has_reasons
+                                             ? mu_annotate_plan(builder->arena, snapshot, flags)
+                                             : mu_sched_plan(builder->arena, snapshot, flags)};
+}
+
+static struct mu_plan_step
+run_step(const struct builder *builder, const struct mu_plan_step *step)
+{
+    const struct mu_snapshot *next = mu_inject_plan(builder->arena, step->snapshot, step->expected);
+
+    for (uint32_t i = 0; step->expected != step->plan && i < next->status->nodes_count; i++) {
+        next->status->nodes[i].is_reconnect_delayed |= is_unreachable(&next->status->nodes[i]);
+    }
+    return plan_step(builder, next, MU_SCHED_IDLE);
+}
+
+static bool
+remove_element(struct builder *builder, const char *id)
+{
+    const struct mu_doc_element *element;
+
+    if (!builder->doc && mu_doc_parse(builder->xml, &builder->doc, NULL) < 0) {
+        return false;
+    }
+    element = mu_doc_find(mu_doc_root(builder->doc), id);
+    if (element) {
+        mu_doc_remove(mu_doc_edit(builder->doc, element));
+    }
+    return element != NULL;
+}
+
+/* Replaces 'step' if a move or a restart is over at its start, and returns whether it did. */
+static bool
+end_intentions(struct builder *builder, struct mu_plan_step *step)
+{
+    struct mu_arena *arena = builder->arena;
+    const struct mu_overrides overrides = mu_override_list(arena, step->snapshot->config);
+    struct mu_snapshot *next = mu_arena_copy(arena, step->snapshot, sizeof(*next));
+    bool is_changed = false;
+
+    for (uint32_t i = 0; i < overrides.count; i++) {
+        const struct mu_override *one = &overrides.items[i];
+
+        if (one->is_once &&
+            mu_intent_evaluate(arena, one, step->snapshot, step->plan, true) != MU_INTENT_PENDING) {
+            is_changed |= remove_element(builder, one->id);
+        }
+    }
+    if (!is_changed || mu_config_read_old(arena, builder->doc, &next->config, NULL) < 0) {
+        return false;
+    }
+    *next->config->zone = *step->snapshot->config->zone;
+    *step = plan_step(builder, next, 0);
+    step->is_reverted = true;
+    return true;
+}
+
+const struct mu_plan_chain *
+mu_plan_chain_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                   const struct mu_plan *plan, struct mu_span xml)
+{
+    struct builder builder = {.arena = arena, .xml = xml, .has_reasons = plan->instances != NULL};
+    struct mu_plan_chain *chain = mu_arena_new(arena, struct mu_plan_chain, 1);
+    struct mu_plan_step step = {.snapshot = snapshot, .plan = plan};
+    bool has_next = true;
+
+    while (has_next && chain->count < MU_PLAN_CHAIN_STEPS_MAX) {
+        step.expected = drop_retries(arena, &step);
+        chain->steps[chain->count++] = step;
+        has_next = !mu_plan_is_empty(step.plan);
+        if (has_next) {
+            step = run_step(&builder, &step);
+        }
+        has_next |= end_intentions(&builder, &step);
+    }
+    chain->is_truncated = has_next;
+    mu_doc_free(builder.doc);
+    return chain;
+}
