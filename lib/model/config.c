@@ -9,6 +9,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "model/option.h"
+#include "model/pattern.h"
 
 uint32_t
 mu_config_find_resource(const struct mu_config *config, const char *id)
@@ -160,7 +161,7 @@ mu_config_pattern_fits(const char *pattern, const char *text)
     regex_t regex;
     bool fits;
 
-    if (!mu_config_pattern_is_bounded(pattern) ||
+    if (!mu_config_pattern_is_bounded(pattern) || mu_pattern_is_too_complex(pattern) ||
         regcomp(&regex, pattern, REG_EXTENDED | REG_NOSUB) != 0) {
         return false;
     }

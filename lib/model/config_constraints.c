@@ -9,8 +9,9 @@
 #include "doc/doc_query.h"
 #include "model/config_read.h"
 #include "model/names.h"
+#include "model/pattern.h"
 
-enum { SUBMATCHES_COUNT = 10 };
+enum { SUBMATCHES_COUNT = 10, CACHED_STATES_MAX = 1 << 15 };
 
 struct lists { /* The constraints while they are collected. */
     MU_VEC(struct mu_config_location) locations;
@@ -177,8 +178,13 @@ pattern_match(struct mu_config_reader *reader,
     MU_VEC(struct mu_config_match) matches = {0};
     regmatch_t parts[SUBMATCHES_COUNT];
     regex_t regex;
+    size_t cached = 0;
 
     location->pattern = pattern;
+    if (mu_pattern_is_too_complex(pattern)) {
+        mu_config_reader_warn(reader, element, "rsc-pattern \"%.64s\" is too complex", pattern);
+        return true;
+    }
     if (!mu_config_pattern_is_bounded(pattern) ||
         regcomp(&regex, pattern + is_inverted, REG_EXTENDED) != 0) {
         mu_config_reader_reject(reader, element, -EBADMSG,
@@ -195,6 +201,16 @@ pattern_match(struct mu_config_reader *reader,
         if (resource->parent != MU_CONFIG_NONE) {
             continue;
         }
+        /* regexec() keeps every state that it reaches, from each offset of each id. */
+        if (cached > CACHED_STATES_MAX) {
+            int error;
+
+            regfree(&regex);
+            error = regcomp(&regex, pattern + is_inverted, REG_EXTENDED);
+            mu_assert(error == 0);
+            cached = 0;
+        }
+        cached += strlen(resource->id) * strlen(resource->id);
         fits = regexec(&regex, resource->id, SUBMATCHES_COUNT, parts, 0) == 0;
         if (fits == is_inverted) {
             continue;
