@@ -18,6 +18,13 @@ struct mu_snapshot_earlier {
                              null. */
 };
 
+/* What is left out after repeated failures of a daemon; see sched/suspension.h. */
+enum mu_suspension {
+    MU_SUSPENSION_NONE,
+    MU_SUSPENSION_ACTIONS,   /* The scheduler only reports the current state. */
+    MU_SUSPENSION_RESOURCES, /* It does not read the resources either. */
+};
+
 struct mu_snapshot {
     const struct mu_config *config;
     const struct mu_status *status;
@@ -31,6 +38,7 @@ struct mu_snapshot {
                                 tell which parameters were changed, and which
                                 removed resources were stateless. */
     uint32_t earlier_count;
+    enum mu_suspension suspension; /* Of the daemon that has made the snapshot. */
 };
 
 #endif /* MU_MODEL_SNAPSHOT_H */

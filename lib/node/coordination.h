@@ -24,6 +24,9 @@ struct mu_core_coordination {
     uint32_t plan_repeats;     /* How often it came out the same. */
     struct mu_instant plan_hold; /* Not again before. */
     struct mu_instant plan_next_change; /* Rules change then; or NEVER. */
+    bool is_suspended;          /* The scheduler has returned no plan, */
+    uint64_t suspended_version; /* for this version of the state. */
+    int64_t decide_timeout_ms;  /* The DECIDE under way is taken for lost after this time. */
     struct mu_instant tick_sent;
     bool is_clock_doubted;     /* Ours is ahead: others are to judge. */
     uint64_t check_position;   /* Where the newest digest was taken. */

@@ -472,6 +472,12 @@ mu_core_is_idle(const struct mu_core *core)
 }
 
 bool
+mu_core_is_planning_suspended(const struct mu_core *core)
+{
+    return core->coordination.is_suspended;
+}
+
+bool
 mu_core_is_at_rest(const struct mu_core *core)
 {
     const struct mu_config *config = core->state.config;

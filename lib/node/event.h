@@ -83,6 +83,8 @@ struct mu_event_boot {
     const char *const *moved; /* Resources that a daemon before this one had
                                  begun to move live to other nodes. */
     uint32_t moved_count;
+    uint32_t crashes_count;   /* Recent failures of the daemons before this one. */
+    uint64_t crashed_config;  /* The configuration of the last; see crash_loop.h. */
 };
 
 struct mu_event_nodelist {

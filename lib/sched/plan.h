@@ -357,6 +357,8 @@ struct mu_plan {
                                 better with earlier configurations. */
     const char *oscillating; /* An instance that is left as it is, because it would
                                 be stopped and started endlessly; or null. */
+    const struct mu_diagnostic *suspension; /* Why nothing was planned, or null. The plan then
+                                               has only the current state. */
     bool lacks_fence_device; /* Fencing is enabled, and there is none. */
     int64_t next_change_ms; /* Wall clock of the next time at which the same
                                status gives another plan; INT64_MAX: never. */

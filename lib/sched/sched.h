@@ -33,6 +33,8 @@ enum {
     MU_SCHED_BARE = 1 << 5,
     /* Fill plan->changes of a bare plan, see outline.h. Causes require an annotator. */
     MU_SCHED_OUTLINE = 1 << 6,
+    /* Plan even if planning is suspended; see suspension.h. */
+    MU_SCHED_UNLIMITED = 1 << 7,
 };
 
 struct mu_sched_annotator;
