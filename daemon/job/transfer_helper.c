@@ -9,6 +9,8 @@
  *       Reads the key from standard input, fetches the chunk from the ring address of
  *       NODE_ID and prints it; see job_chunk.h.
  *
+ * Both give up root before they read from the network.
+ *
  * On the connection, a chunk is its offset and size as 64 bits in network order, then its bytes.
  * On failure the cause is printed and the exit status is 1. musterd enforces the overall
  * deadline; see job_transfer.h. */
@@ -28,6 +30,7 @@
 #include "base/text.h"
 #include "daemon/job/job_chunk.h"
 #include "sys/clock.h"
+#include "sys/privilege.h"
 #include "sys/tls.h"
 
 enum {
@@ -116,6 +119,10 @@ chunk_send(const struct endpoint *endpoint, uint64_t offset, const char *path)
     if (listener < 0) {
         return fail("cannot listen", listener);
     }
+    error = mu_privilege_drop(NULL);
+    if (error) {
+        return fail("cannot drop privileges", error);
+    }
     (void)printf("{\"transfer\":{\"port\":%u,\"key\":\"%s\"}}\n", endpoint->port, text);
     (void)fflush(stdout);
     tls = client_accept(listener, &key);
@@ -160,6 +167,10 @@ chunk_receive(const struct endpoint *endpoint)
         return fail("cannot read the key", -EINVAL);
     }
     fd = mu_tls_connect(endpoint->address, endpoint->port, CONNECT_MS);
+    error = mu_privilege_drop(NULL);
+    if (error) {
+        return fail("cannot drop privileges", error);
+    }
     error = fd < 0 ? fd : mu_tls_open(fd, &key, MU_TLS_CLIENT, &tls);
     if (error) {
         return fail("cannot connect", error);
