@@ -4,6 +4,7 @@
 
 import contextlib
 import http.server
+import os
 import shutil
 import socket
 import ssl
@@ -12,6 +13,7 @@ import tempfile
 import threading
 import time
 import unittest
+from pathlib import Path
 
 PASSED = (0, "")
 
@@ -90,8 +92,25 @@ class Helper(unittest.TestCase):
             self.assertEqual(check(f"http://{place}", MUSTER_CHECK_TIMEOUT_MS="2000"),
                              (1, "no response within 2000 ms (health-check-timeout)"))
 
+    def test_has_no_privileges_when_it_connects(self):
+        with socket.create_server(("127.0.0.1", 0)) as server, subprocess.Popen(
+                ["daemon/muster-check"],
+                env={"MUSTER_CHECK": f"http://127.0.0.1:{server.getsockname()[1]}",
+                     "MUSTER_CHECK_TIMEOUT_MS": "60000"}) as helper:
+            server.settimeout(60)
+            with server.accept()[0] as peer:
+                lines = Path(f"/proc/{helper.pid}/status").read_text().splitlines()
+                environment_owner = os.stat(f"/proc/{helper.pid}/environ").st_uid
+                peer.recv(4096)
+                peer.sendall(b"HTTP/1.0 200 OK\r\n\r\n")
+        status = {name: values for name, *values in map(str.split, lines)}
+        self.assertNotIn("0", status["Uid:"] + status["Gid:"] + status["Groups:"])
+        self.assertEqual(status["CapPrm:"] + status["NoNewPrivs:"], ["0" * 16, "1"])
+        self.assertEqual((environment_owner, helper.returncode), (0, 0))
+
     @unittest.skipUnless(shutil.which("openssl"), "openssl is not installed")
     def test_virtual_host_with_private_certificate(self):
+        # Only its owner, who can be root, may read this directory.
         with tempfile.TemporaryDirectory() as top:
             subprocess.run("openssl req -x509 -newkey ed25519 -nodes -subj /CN=shop.localhost "
                            "-keyout key -out cert".split(), cwd=top, capture_output=True, check=True)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* muster-check: runs one HTTP, HTTPS or TCP health check, which its environment describes (see
- * model/health_check.h). It is a program of its own so that no daemon links libcurl.
+ * model/health_check.h). It is a program of its own so that no daemon links libcurl. It gives up
+ * root before it resolves a name or connects.
  *
  * It exits with 0 if the check passes, with 1 if the service fails it, and with 126 if the result
  * says nothing that a restart of the service could fix. It prints the cause, and never the URL. */
@@ -12,18 +13,25 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>
 
 #include "base/value.h"
 #include "model/health_check.h"
+#include "sys/file_io.h"
+#include "sys/privilege.h"
 
-enum { STREAM_SIZE_MIN = 1 << 20, ARENA_SIZE_MAX = 16 << 20 };
+enum { STREAM_SIZE_MIN = 1 << 20, CA_SIZE_MAX = 8 << 20, ARENA_SIZE_MAX = 16 << 20 };
 
 struct check {
     CURL *curl;
     struct mu_arena arena;
     struct curl_slist *connect_to;
+    const char *ca;
+    /* Root creates these, because a firewall can match the owner of a socket. -1 once used. */
+    int ipv4_socket;
+    int ipv6_socket;
     bool is_tcp;
     bool is_chunked;
     long timeout_ms;
@@ -47,14 +55,17 @@ on_alarm(int number)
     }
 }
 
-static int
-on_socket(void *user, curl_socket_t fd, curlsocktype purpose)
+static curl_socket_t
+on_socket(void *user, curlsocktype purpose, struct curl_sockaddr *address)
 {
-    (void)user;
-    (void)fd;
+    struct check *check = user;
+    int *prepared = address->family == AF_INET6 ? &check->ipv6_socket : &check->ipv4_socket;
+    int fd = *prepared >= 0 ? *prepared : socket(address->family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
     (void)purpose;
-    has_socket = 1;
-    return CURL_SOCKOPT_OK;
+    *prepared = -1;
+    has_socket = has_socket || fd >= 0;
+    return fd;
 }
 
 static size_t
@@ -103,6 +114,26 @@ setting_get(const char *name)
     return value ? value : "";
 }
 
+/* Takes what the check needs from root, and gives up root. Returns 0 or a negative errno. */
+static int
+check_confine(struct check *check)
+{
+    struct mu_span ca = {0};
+    bool has_ca = strcmp(check->ca, "none") != 0 &&
+                  mu_file_load(AT_FDCWD, check->ca, CA_SIZE_MAX, &check->arena, &ca) == 0;
+    int error;
+
+    check->ipv4_socket = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    check->ipv6_socket = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    error = mu_privilege_drop(NULL);
+    /* With GnuTLS, libcurl takes certificates only from a path. */
+    if (!error && has_ca && access(check->ca, R_OK) < 0) {
+        check->ca =
+            mu_text_make(&check->arena, "/proc/self/fd/%d", mu_file_open_memory(ca.data, ca.size));
+    }
+    return error;
+}
+
 static bool
 trust_configure(CURL *curl, const char *ca)
 {
@@ -137,12 +168,13 @@ transfer_configure(struct check *check, const char *url)
            !curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L) &&
            !curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, check->timeout_ms) &&
            !curl_easy_setopt(curl, CURLOPT_USERAGENT, "muster-check") &&
-           !curl_easy_setopt(curl, CURLOPT_SOCKOPTFUNCTION, on_socket) &&
+           !curl_easy_setopt(curl, CURLOPT_OPENSOCKETFUNCTION, on_socket) &&
+           !curl_easy_setopt(curl, CURLOPT_OPENSOCKETDATA, check) &&
            !curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_body) &&
            !curl_easy_setopt(curl, CURLOPT_WRITEDATA, check) &&
            !curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, on_header) &&
            !curl_easy_setopt(curl, CURLOPT_HEADERDATA, check) &&
-           trust_configure(curl, setting_get(MU_HEALTH_CA));
+           trust_configure(curl, check->ca);
 }
 
 /* Returns why the transfer was no test of the service, or null. */
@@ -219,10 +251,12 @@ main(void)
 {
     const char *url = setting_get(MU_HEALTH_TARGET);
     struct check check = {.timeout_ms = (long)mu_value_number(getenv(MU_HEALTH_TIMEOUT), 0),
+                          .ca = setting_get(MU_HEALTH_CA),
                           .missing_text = setting_get(MU_HEALTH_TEXT)};
     const struct itimerval timer = {
         .it_value = {.tv_sec = check.timeout_ms / 1000, .tv_usec = check.timeout_ms % 1000 * 1000}};
     int status = MU_HEALTH_EXIT_CANNOT_RUN;
+    int error;
 
     if (!*url || check.timeout_ms <= 0) {
         (void)fputs("muster-check is run by the cluster; see muster-properties(7)\n", stderr);
@@ -236,7 +270,10 @@ main(void)
     check.curl = curl_easy_init();
     (void)signal(SIGPIPE, SIG_IGN);
     (void)signal(SIGALRM, on_alarm);
-    if (check.curl && transfer_configure(&check, url) &&
+    error = check_confine(&check);
+    if (error) {
+        (void)fprintf(stderr, "cannot drop privileges: %s\n", strerror(-error));
+    } else if (check.curl && transfer_configure(&check, url) &&
         setitimer(ITIMER_REAL, &timer, NULL) == 0) {
         status = result_report(&check, curl_easy_perform(check.curl));
     } else {
