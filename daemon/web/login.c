@@ -1,24 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Login: serves one console user, from the password to the end of the session.
- *
- * systemd starts this program for each connection of muster-web to its socket. It authenticates the
- * user, and stays root only to check the account again. Each request is read and served by a child
- * that runs as the user: musterd gets its socket credentials, so that groups, ACLs and the record
- * of changes apply as on a terminal. muster-web itself can never act as another user.
- *
- * Standard input is that connection. Its first frame is the name and the password; after that each
- * byte brings a socket with one request on it. */
-
 #include "config.h"
+
+#include "daemon/web/login.h"
 
 #include <errno.h>
 #include <jansson.h>
 #include <poll.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/errbuf.h"
@@ -31,16 +21,13 @@
 #include "daemon/web/run.h"
 #include "sys/frame.h"
 #include "sys/nss.h"
-#include "sys/spawn.h"
 
 enum {
-    LOGIN_S = 60,    /* For the name, the password and PAM. */
-    REQUEST_S = 700, /* For one request, a move of ten minutes among them. */
     LOGIN_SIZE_MAX = 8192,
     REQUEST_SIZE_MAX = MU_WEB_ACTION_REQUEST_SIZE_MAX,
     IDLE_CHECK_MS = 15 * 1000,
     ASK_MS = 10 * 1000,
-    RUN_MS = (REQUEST_S - 20) * 1000,
+    RUN_MS = (MU_WEB_LOGIN_REQUEST_S - 20) * 1000,
 };
 
 /* One text for every cause, so that it never confirms a password. */
@@ -50,8 +37,6 @@ static const char denied[] = "incorrect user name or password, or access "
 
 /* The request that is being read: each process has one at a time. */
 static char request_text[REQUEST_SIZE_MAX + 1];
-
-static struct mu_web_nonces *nonces;
 
 /* ---- Frames ------------------------------------------------------------------- */
 
@@ -185,7 +170,7 @@ job_directory_default(json_t *request)
 }
 
 static int
-action_run(int fd, json_t *request)
+action_run(int fd, json_t *request, struct mu_web_nonces *nonces)
 {
     static struct mu_web_action action;
     struct mu_web_run_answer answer = {0};
@@ -221,15 +206,13 @@ action_run(int fd, json_t *request)
     return error;
 }
 
-/* One request on a socket of its own, in a process of its own. */
-static int
-serve(int fd)
+int
+mu_web_login_serve_request(int fd, struct mu_web_nonces *nonces)
 {
     const json_t *question;
     json_t *request;
     int error;
 
-    (void)alarm(REQUEST_S);
     if (frame_read(fd, REQUEST_SIZE_MAX) < 0) {
         return 1;
     }
@@ -240,15 +223,13 @@ serve(int fd)
         return refuse(fd, -EINVAL, "invalid request: expected a JSON object in UTF-8") ? 1 : 0;
     }
     job_directory_default(request);
-    error = question ? daemon_request(fd, question) : action_run(fd, request);
+    error = question ? daemon_request(fd, question) : action_run(fd, request, nonces);
     json_decref(request);
     return error ? 1 : 0;
 }
 
-/* Waits for the next socket. Returns it, -1 for none within IDLE_CHECK_MS,
- * or -ECONNRESET at the end. */
-static int
-request_socket_receive(void)
+int
+mu_web_login_receive_socket(int connection)
 {
     char byte;
     struct iovec bytes = {&byte, 1};
@@ -260,7 +241,7 @@ request_socket_receive(void)
                              .msg_iovlen = 1,
                              .msg_control = &control,
                              .msg_controllen = sizeof(control)};
-    struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+    struct pollfd input = {.fd = connection, .events = POLLIN};
     const struct cmsghdr *head;
     ssize_t count;
     int fd = -1;
@@ -268,7 +249,7 @@ request_socket_receive(void)
     if (poll(&input, 1, IDLE_CHECK_MS) <= 0) {
         return -1;
     }
-    count = recvmsg(STDIN_FILENO, &message, MSG_CMSG_CLOEXEC);
+    count = recvmsg(connection, &message, MSG_CMSG_CLOEXEC);
     head = CMSG_FIRSTHDR(&message);
     if (count <= 0) {
         return count < 0 && errno == EINTR ? -1 : -ECONNRESET;
@@ -279,8 +260,8 @@ request_socket_receive(void)
     return fd;
 }
 
-static int
-log_in(struct mu_web_account *account)
+int
+mu_web_login_authenticate(int connection, struct mu_web_account *account)
 {
     char *password = NULL;
     const char *user = NULL;
@@ -288,7 +269,7 @@ log_in(struct mu_web_account *account)
     bool is_admitted;
     json_t *request = NULL;
 
-    if (frame_read(STDIN_FILENO, LOGIN_SIZE_MAX) == 0) {
+    if (frame_read(connection, LOGIN_SIZE_MAX) == 0) {
         request = json_loads(request_text, JSON_REJECT_DUPLICATES, NULL);
     }
     explicit_bzero(request_text, LOGIN_SIZE_MAX);
@@ -300,48 +281,8 @@ log_in(struct mu_web_account *account)
     }
     json_decref(request);
     if (!is_admitted) {
-        (void)refuse(STDIN_FILENO, -EACCES, denied);
+        (void)refuse(connection, -EACCES, denied);
         return -EACCES;
     }
-    return answer_write(STDIN_FILENO, json_pack("{s:{s:s}}", "result", "user", account->name));
-}
-
-int
-main(int argc, char **argv)
-{
-    struct mu_web_account account = {0};
-    int fd;
-
-    if (argc > 1 || isatty(STDIN_FILENO)) {
-        (void)fprintf(stderr,
-                      "%s: this program must be started by "
-                      "muster-web-login.socket; see muster-web(8)\n",
-                      argv[0]);
-        return 2;
-    }
-    (void)alarm(LOGIN_S);
-    (void)!chdir("/"); /* Only avoids keeping a directory busy. */
-    nonces = mu_web_nonces_new();
-    if (!nonces || log_in(&account) < 0) {
-        return 0;
-    }
-    (void)alarm(0);
-    while ((fd = request_socket_receive()) != -ECONNRESET) {
-        (void)alarm(LOGIN_S);
-        if (!mu_web_account_is_valid(&account)) {
-            break;
-        }
-        (void)alarm(0);
-        if (fd >= 0 && mu_spawn_fork(&(struct mu_spawn_worker){0}) == 0) {
-            _exit(mu_web_account_become(&account) ? serve(fd) : 1);
-        }
-        if (fd >= 0) {
-            (void)close(fd);
-        }
-        while (waitpid(-1, NULL, WNOHANG) > 0) {
-        }
-    }
-    /* Children share the connection, and would keep the session alive. */
-    (void)shutdown(STDIN_FILENO, SHUT_RDWR);
-    return 0;
+    return answer_write(connection, json_pack("{s:{s:s}}", "result", "user", account->name));
 }

@@ -4,7 +4,7 @@
 
 /* Session: tracks the users who are logged in, and sends requests in their name.
  *
- * Each has a process of their own behind the login socket (login.c). It ends with the
+ * Each has a process of their own behind the login socket (login.h). It ends with the
  * session, and the session with it. Functions may be called from any thread.
  *
  * Invariant: a bounded number of sessions, none longer than half a day nor silent for
