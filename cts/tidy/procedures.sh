@@ -27,6 +27,10 @@ restrict 'MU_PROCEDURE_(UPDATE|BALANCE|DRAIN|REMOVAL|DRILL)\>' \
 restrict 'procedures\.current' 'lib/(job|procedure)/' \
     'call mu_procedure_find_active() or mu_procedure_find_conflict()'
 restrict '\<mu_drill_step\(' 'lib/procedure/|tools/muster/drill/live_drill.c' 'call mu_procedure_step()'
+if grep -l 'state->fences' lib/procedure/*.c | grep -v /procedure_inspect.c >&2; then
+    echo 'in these files: call mu_procedure_find_fencing()' >&2
+    status=1
+fi
 if grep -lE '\<mu_verdict_(make|assess)\(' lib/procedure/*.c | grep -v /tolerance.c >&2; then
     echo 'in these files: call mu_tolerance_measure()' >&2
     status=1

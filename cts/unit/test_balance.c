@@ -324,6 +324,19 @@ START_TEST(a_disappointing_move_pauses)
 }
 END_TEST
 
+START_TEST(a_fencing_after_a_move_pauses)
+{
+    struct mu_balance_input input;
+
+    world_configure(&world, "property balance=auto");
+    world_move(&world, step_after(0).move, "musterd");
+    ck_assert_int_eq(step_after(WORLD_HOLD_MS).action, MU_BALANCE_WAIT);
+    input = world_input(&world);
+    input.fencing = "node \"n1\" had to be fenced";
+    ck_assert_int_eq(mu_balance_step(&world.arena, &input, 0).action, MU_BALANCE_PAUSE);
+}
+END_TEST
+
 START_TEST(hidden_demand_that_is_served_counts_as_gain)
 {
     world_configure(&world, "property balance=auto");
@@ -397,6 +410,7 @@ main(void)
     tcase_add_test(all, a_move_is_checked_again);
     tcase_add_test(all, only_auto_moves_by_itself);
     tcase_add_test(all, automatic_moves_are_spaced_and_limited);
+    tcase_add_test(all, a_fencing_after_a_move_pauses);
     tcase_add_test(all, a_disappointing_move_pauses);
     tcase_add_test(all, hidden_demand_that_is_served_counts_as_gain);
     tcase_add_test(all, other_work_that_saturates_the_source_pauses);

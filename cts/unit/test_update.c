@@ -969,8 +969,52 @@ START_TEST(test_a_fencing_during_the_last_command_is_reported)
     start(", \"nodes\": [\"n1\"]");
     fencing_add();
     finish(0);
-    ck_assert_str_eq(summary(), "done done 1");
+    ck_assert_str_eq(summary(), "paused done 1");
     ck_assert_ptr_nonnull(strstr(mu_update_describe(update, &scratch), "had to be fenced"));
+    control(MU_UPDATE_RESUME);
+    ck_assert_str_eq(summary(), "done done 1");
+}
+END_TEST
+
+START_TEST(test_a_fencing_in_the_second_of_the_start_counts_only_if_it_is_later)
+{
+    if (_i == 0) {
+        fencing_add();
+    }
+    drain_block();
+    if (_i == 1) {
+        state.wall_ms--;
+        fencing_add();
+        state.fences[0].cause = "web failed";
+        advance(0);
+        ck_assert_str_eq(update->waiting, "node \"n3\" had to be fenced: web failed");
+        ck_assert_str_eq(summary(), "paused pending pending pending 1");
+        control(MU_UPDATE_RESUME);
+    }
+    finish(0);
+    ck_assert_str_eq(summary(), "running updating pending pending 2");
+}
+END_TEST
+
+START_TEST(test_no_node_reboots_after_a_fencing)
+{
+    start(REBOOT ", \"nodes\": [\"n1\"]");
+    fencing_add();
+    finish(0);
+    ck_assert_str_eq(summary(), "failed pending! 1");
+    control(MU_UPDATE_RESUME);
+    ck_assert_str_eq(summary(), "running rebooting 2");
+}
+END_TEST
+
+START_TEST(test_a_drill_stops_at_a_fencing)
+{
+    const struct mu_drill_progress *progress = drill_start();
+
+    fencing_add();
+    drill_advance(0);
+    ck_assert_int_eq(progress->outcomes[MU_DRILL_LEAVING].cause, MU_DRILL_CAUSE_NODE_LOST);
+    ck_assert_str_eq(current_kind(), "none");
 }
 END_TEST
 
@@ -1091,6 +1135,17 @@ START_TEST(test_a_member_of_release_0_3_gets_only_what_it_can_read)
 END_TEST
 
 static void
+fencing_tests_add(TCase *tests)
+{
+    tcase_add_loop_test(tests, test_a_fencing_in_the_second_of_the_start_counts_only_if_it_is_later,
+                        0, 2);
+    tcase_add_test(tests, test_no_node_reboots_after_a_fencing);
+    tcase_add_test(tests, test_a_drill_stops_at_a_fencing);
+    tcase_add_test(tests, test_an_update_pauses_after_a_fencing);
+    tcase_add_test(tests, test_a_resume_accepts_no_fencing_after_the_pause);
+}
+
+static void
 drill_tests_add(TCase *tests)
 {
     tcase_add_loop_test(tests, test_a_drill_waits_for_the_tasks_of_its_node, 0, 2);
@@ -1143,7 +1198,6 @@ main(void)
     tcase_add_loop_test(tests, test_a_fencing_without_a_reset_does_not_repeat_the_command, 0, 2);
     tcase_add_test(tests, test_an_abandoned_command_is_remembered_across_updates);
     tcase_add_test(tests, test_an_update_holds_between_nodes);
-    tcase_add_test(tests, test_an_update_pauses_after_a_fencing);
     tcase_add_test(tests, test_an_update_is_not_done_while_the_cluster_tolerates_less);
     tcase_add_loop_test(tests, test_a_node_is_probed_only_after_its_command_has_exited, 0, 3);
     tcase_add_test(tests, test_no_command_starts_after_a_fencing_during_the_drain);
@@ -1156,8 +1210,8 @@ main(void)
     tcase_add_loop_test(tests, test_root_ends_a_procedure_without_its_owner, 0, 4);
     tcase_add_loop_test(tests, test_a_disarmed_node_fails_beside_a_member_of_release_0_3, 0, 2);
     tcase_add_test(tests, test_the_status_names_what_releases_a_node);
-    tcase_add_test(tests, test_a_resume_accepts_no_fencing_after_the_pause);
     tcase_add_test(tests, test_no_node_reboots_while_another_has_left);
+    fencing_tests_add(tests);
     drill_tests_add(tests);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);

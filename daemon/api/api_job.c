@@ -299,10 +299,10 @@ mu_api_job_control_procedure(struct mu_api *api, const struct mu_api_call *call)
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
     } else if (rc == 0) {
-        mu_api_access_respond_unfiltered(
-            api, call->client,
-            json_pack("{s:I, s:s*}", "now_ms", (json_int_t)mu_clock_wall_ms(), "drill",
-                      mu_procedure_request_find_drill(call->request, &client, &api->scratch)));
+        mu_api_access_respond_unfiltered(api, call->client,
+                                         mu_procedure_request_make_result(call->request, &client,
+                                                                          mu_clock_wall_ms(),
+                                                                          &api->scratch));
     } else {
         entry_encode_and_submit(api, call, &entry);
     }

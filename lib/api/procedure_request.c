@@ -24,9 +24,10 @@ owns_drill(const struct mu_authorize_client *client, uint64_t owner)
     return owner != 0 && drill->owner == owner && strcmp(drill->user, client->who->user) == 0;
 }
 
-const char *
-mu_procedure_request_find_drill(const json_t *json, const struct mu_authorize_client *client,
-                                struct mu_arena *arena)
+/* Returns the client's own stored drill, which has no secret. It is empty if there is none, and
+ * null if the members cannot store any. */
+static const char *
+drill_find(const json_t *json, const struct mu_authorize_client *client, struct mu_arena *arena)
 {
     const struct mu_procedures *record = &client->state->jobs.procedures;
     struct mu_drill_record drill = record->drill;
@@ -42,6 +43,48 @@ mu_procedure_request_find_drill(const json_t *json, const struct mu_authorize_cl
         drill.progress.serial++;
     }
     return mu_drill_field_encode(drill, arena);
+}
+
+/* Returns 'text' without what the client's roles hide; null if 'text' is null or empty. */
+static const char *
+text_redact(const struct mu_authorize_client *client, const char *text, struct mu_arena *arena)
+{
+    json_auto_t *event =
+        text && *text ? json_pack("{s:s}", "text", mu_text_clean(arena, text, MU_TEXT_LINE)) : NULL;
+    json_auto_t *visible = NULL;
+
+    if (!event) {
+        return NULL;
+    }
+    if (!client->view || client->view->is_open || client->view->cib) {
+        visible = mu_acl_view_redact_event_text(client->view, event);
+    }
+    return visible ? mu_arena_strdup(arena, json_string_value(visible)) : "...";
+}
+
+/* The method of a drill that its client directs is unknown. */
+static const char *
+fencing_find(const json_t *json, const struct mu_state *state, struct mu_arena *arena)
+{
+    const struct mu_drill_record *drill = &state->jobs.procedures.drill;
+    const bool is_planned = mu_field_text_equals(json, "kind", "drill") &&
+                            (drill->owner != (uint64_t)mu_field_number(json, "owner") ||
+                             drill->method == MU_DRILL_FENCE);
+
+    return json_object_get(json, "mark")
+               ? mu_procedure_find_fencing(arena, state, mu_field_number(json, "mark"),
+                                           is_planned ? mu_field_text(json, "node") : NULL)
+               : NULL;
+}
+
+json_t *
+mu_procedure_request_make_result(const json_t *json, const struct mu_authorize_client *client,
+                                 int64_t wall_ms, struct mu_arena *arena)
+{
+    return json_pack("{s:I, s:I, s:s*, s:s*}", "now_ms", (json_int_t)wall_ms, "mark",
+                     (json_int_t)mu_procedure_mark_start(client->state), "fencing",
+                     text_redact(client, fencing_find(json, client->state, arena), arena), "drill",
+                     drill_find(json, client, arena));
 }
 
 /* The client supplies only the plan. Returns whether it is valid. */
@@ -111,17 +154,19 @@ fields_read(const json_t *json, const struct mu_authorize_client *client, struct
 
 /* A fencing is part of the plan only for a drill. */
 static int
-start_conflicts_check(const struct mu_state *state, const struct mu_procedure_request *request,
-                      struct mu_arena *arena, struct mu_errbuf *err)
+start_conflicts_check(const struct mu_authorize_client *client,
+                      const struct mu_procedure_request *request, struct mu_arena *arena,
+                      struct mu_errbuf *err)
 {
+    const struct mu_state *state = client->state;
     const struct mu_procedure first = mu_procedure_find_active(&state->jobs, state->wall_ms);
     const char *conflict = mu_procedure_find_conflict(&state->jobs, request, state->wall_ms, arena);
     const char *fencing = first.owner == request->owner && first.kind != MU_PROCEDURE_DRILL
-                              ? mu_procedure_find_fencing(arena, state, first.started_ms)
+                              ? mu_procedure_find_fencing(arena, state, first.started_ms, NULL)
                               : NULL;
 
     if (conflict || fencing) {
-        mu_errbuf_set(err, "%s", conflict ? conflict : fencing);
+        mu_errbuf_set(err, "%s", text_redact(client, conflict ? conflict : fencing, arena));
         return conflict ? -EBUSY : -ECANCELED;
     }
     return 0;
@@ -129,13 +174,13 @@ start_conflicts_check(const struct mu_state *state, const struct mu_procedure_re
 
 /* The client has the start time, because the record can end before its last check. */
 static int
-incident_check(const struct mu_state *state, const char *node, int64_t since_ms,
+incident_check(const struct mu_authorize_client *client, const char *node, int64_t since_ms,
                struct mu_arena *arena, struct mu_errbuf *err)
 {
-    const char *incident = mu_procedure_find_incident(arena, state, node, since_ms);
+    const char *incident = mu_procedure_find_incident(arena, client->state, node, since_ms);
 
     if (incident) {
-        mu_errbuf_set(err, "%s", incident);
+        mu_errbuf_set(err, "%s", text_redact(client, incident, arena));
     }
     return incident ? -ECANCELED : 0;
 }
@@ -226,7 +271,7 @@ mu_procedure_request_read(const json_t *json, const struct mu_authorize_client *
         return -EINVAL;
     }
     if (action == ACTION_CHECK && json_object_get(json, "since_ms")) {
-        return incident_check(state, request.node, mu_field_number(json, "since_ms"), arena, err);
+        return incident_check(client, request.node, mu_field_number(json, "since_ms"), arena, err);
     }
     if (request.owner == MU_PROCEDURE_OWNER_CLUSTER) {
         error = cancel_target_resolve(client, &request, err);
@@ -242,7 +287,7 @@ mu_procedure_request_read(const json_t *json, const struct mu_authorize_client *
         *ret_entry = mu_procedure_make_entry(request, arena);
     }
     error = request.action == MU_PROCEDURE_START
-                ? start_conflicts_check(state, &request, arena, err)
+                ? start_conflicts_check(client, &request, arena, err)
                 : 0;
     if (request.action == MU_PROCEDURE_CANCEL && request.kind == MU_PROCEDURE_DRILL &&
         mu_procedure_has_drill(&state->jobs.procedures) &&

@@ -17,10 +17,10 @@ MU_NODISCARD int mu_procedure_request_read(const json_t *json,
                                            struct mu_arena *arena, struct mu_job_entry *ret_entry,
                                            struct mu_errbuf *err);
 
-/* Returns the field "drill" of the response: the client's own stored drill, which has no secret. It
- * is empty if there is none, and null if the members cannot store any. */
-const char *mu_procedure_request_find_drill(const json_t *json,
-                                            const struct mu_authorize_client *client,
-                                            struct mu_arena *arena);
+/* Returns the result of a request that stores nothing, a new reference. It has nothing that the
+ * client's roles hide. */
+json_t *mu_procedure_request_make_result(const json_t *json,
+                                         const struct mu_authorize_client *client, int64_t wall_ms,
+                                         struct mu_arena *arena);
 
 #endif /* MU_API_PROCEDURE_REQUEST_H */

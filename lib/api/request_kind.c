@@ -99,6 +99,7 @@ static const struct mu_request_kind kinds[] = {
                 TEXT("node"),
                 {"owner", MU_API_NUMBER, false},
                 {"since_ms", MU_API_NUMBER, false},
+                {"mark", MU_API_NUMBER, false},
                 {"duration_ms", MU_API_NUMBER, false},
                 {"move", MU_API_OBJECT, false},
                 TEXT("drill")}},

@@ -150,11 +150,15 @@ struct mu_procedure_step
 mu_balance_step_compute(struct mu_arena *arena, const struct mu_procedure_input *input)
 {
     const struct mu_state *state = input->state;
+    const struct mu_balance_history history = history_make(arena, state);
     const struct mu_balance_input question = {
         .snapshot = input->snapshot,
         .facts = input->facts,
         .loads = input->loads,
-        .history = history_make(arena, state),
+        .history = history,
+        .fencing = history.count > 0
+                       ? mu_procedure_find_fencing(arena, state, history.items[0].wall_ms - 1, NULL)
+                       : NULL,
         .procedure = mu_procedure_find_conflict(&state->jobs, &START, state->wall_ms, arena)};
     struct mu_balance_step decision = mu_balance_step(arena, &question, input->reviewed_ms);
     struct mu_procedure_step step = {.is_disruptive = true,

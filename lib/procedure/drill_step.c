@@ -361,6 +361,11 @@ interruption_find(const struct stepping *work)
     if (work->has_removal || is_overruled_by_user(work)) {
         return MU_DRILL_CAUSE_CHANGED;
     }
+    /* A failover that has been stopped is still undone. */
+    if (work->input->has_unplanned_fencing &&
+        progress->outcomes[MU_DRILL_LEAVING].cause <= MU_DRILL_CAUSE_COMPLETED) {
+        return MU_DRILL_CAUSE_NODE_LOST;
+    }
     return progress->stage == MU_DRILL_LEAVING && members_count(work) < progress->members_count
                ? MU_DRILL_CAUSE_NODE_LOST
                : MU_DRILL_CAUSE_NONE;

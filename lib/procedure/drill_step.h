@@ -23,6 +23,7 @@ struct mu_drill_step_input {
     bool is_idle;
     bool is_expired; /* Its procedure has expired, so the drill only removes its overrides. */
     bool is_fenced;  /* The origin has been fenced since the start. */
+    bool has_unplanned_fencing;
     bool is_refused; /* The last MU_DRILL_STEP_EDIT has failed. */
     bool is_edited;  /* It has nothing more to change. */
 };

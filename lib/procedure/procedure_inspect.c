@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/map.h"
 #include "base/text.h"
 #include "replica/evidence.h"
@@ -10,6 +11,8 @@
 /* A result has its node's time, which is ahead of the state's. Any later one is from a wrong clock.
  */
 enum { CLOCK_LAG_MS = 60000 };
+
+enum { FENCING_WAIT_MS = 60000 };
 
 const struct mu_procedure_work *
 mu_procedure_list_node_workloads(struct mu_arena *arena, const struct mu_state *state,
@@ -39,19 +42,58 @@ mu_procedure_list_node_workloads(struct mu_arena *arena, const struct mu_state *
     return work;
 }
 
+static bool
+is_fencing(const struct mu_state_fence *fence)
+{
+    return fence->state != MU_FENCE_CANCELLED && strcmp(fence->action, "on") != 0;
+}
+
 const char *
-mu_procedure_find_fencing(struct mu_arena *arena, const struct mu_state *state, int64_t since_ms)
+mu_procedure_find_fencing(struct mu_arena *arena, const struct mu_state *state, int64_t since_ms,
+                          const char *planned)
 {
     for (uint32_t i = 0; i < state->fences_count; i++) {
         const struct mu_state_fence *fence = &state->fences[i];
         const struct mu_state_node *node = mu_state_find_node(state, fence->target_id);
 
-        if (node && fence->asked_wall_ms > since_ms && fence->asked_wall_ms <= state->wall_ms &&
-            fence->state != MU_FENCE_CANCELLED && strcmp(fence->action, "on") != 0) {
-            return mu_text_make(arena, "node \"%s\" had to be fenced", node->name);
+        if (node && is_fencing(fence) && fence->asked_wall_ms > since_ms &&
+            fence->asked_wall_ms <= state->wall_ms &&
+            (!mu_text_equal_or_null(node->name, planned) || *fence->cause_resource)) {
+            return mu_text_make(arena, "node \"%s\" %s to be fenced%s%s%s", node->name,
+                                fence->state == MU_FENCE_DONE ? "had" : "has",
+                                fence->is_by_lease ? " (self-fencing)" : "",
+                                *fence->cause ? ": " : "", fence->cause);
         }
     }
     return NULL;
+}
+
+int64_t
+mu_procedure_mark_start(const struct mu_state *state)
+{
+    const bool has_earlier = MU_ANY(fence, state->fences, state->fences_count,
+                                    is_fencing(fence) && fence->asked_wall_ms == state->wall_ms);
+
+    return has_earlier ? state->wall_ms : state->wall_ms - 1;
+}
+
+const char *
+mu_procedure_find_current_fencing(struct mu_arena *arena, const struct mu_state *state)
+{
+    const struct mu_procedures *record = &state->jobs.procedures;
+    const bool is_planned =
+        mu_procedure_has_drill(record) && record->drill.method == MU_DRILL_FENCE;
+
+    return mu_procedure_find_fencing(arena, state, record->current.started_ms - 1,
+                                     is_planned ? record->drill.origin : NULL);
+}
+
+bool
+mu_procedure_awaits_fencing(const struct mu_state *state)
+{
+    return MU_ANY(fence, state->fences, state->fences_count,
+                  is_fencing(fence) && fence->state != MU_FENCE_DONE &&
+                      state->wall_ms - fence->asked_wall_ms < FENCING_WAIT_MS);
 }
 
 /* A probe, a fence device and the connection to a node that is off are no failing service. */
@@ -79,7 +121,9 @@ const char *
 mu_procedure_find_incident(struct mu_arena *arena, const struct mu_state *state, const char *name,
                            int64_t since_ms)
 {
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
+    const char *fencing = mu_procedure_find_fencing(arena, state, since_ms, NULL);
+
+    for (uint32_t i = 0; !fencing && i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
         const bool is_gone = node->state == MU_NODE_STATE_UNCLEAN ||
                              node->state == MU_NODE_STATE_LEAVING ||
@@ -96,7 +140,7 @@ mu_procedure_find_incident(struct mu_arena *arena, const struct mu_state *state,
             return mu_text_make(arena, "a resource has failed on node \"%s\"", node->name);
         }
     }
-    return mu_procedure_find_fencing(arena, state, since_ms);
+    return fencing;
 }
 
 const struct mu_procedure_change *

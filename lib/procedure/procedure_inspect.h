@@ -27,13 +27,26 @@ const struct mu_procedure_work *mu_procedure_list_node_workloads(struct mu_arena
                                                                  const struct mu_snapshot *snapshot,
                                                                  const struct mu_plan *plan);
 
-/* Describes a fencing that has started after the wall clock 'since_ms', or returns null. */
+/* The rule that stops every procedure. Describes the first fencing or self-fencing that has started
+ * after 'since_ms', with its cause, or returns null. 'planned' is the node that the procedure
+ * itself fences, or null. The text can name objects that ACLs hide. */
 const char *mu_procedure_find_fencing(struct mu_arena *arena, const struct mu_state *state,
-                                      int64_t since_ms);
+                                      int64_t since_ms, const char *planned);
+
+/* Returns that 'since_ms' for a procedure that starts now. No other clock will do, because a
+ * fencing is dated by the state's, which advances only once per second. */
+int64_t mu_procedure_mark_start(const struct mu_state *state);
+
+/* Applies the rule to the procedure in progress, unless that is an update. */
+const char *mu_procedure_find_current_fencing(struct mu_arena *arena, const struct mu_state *state);
+
+/* Returns whether a recent fencing has no result yet. It can still be cancelled, so a procedure
+ * that is only waiting need not end yet. */
+bool mu_procedure_awaits_fencing(const struct mu_state *state);
 
 /* Describes what has happened after the wall clock 'since_ms' that stops the removal of the node
  * 'name': a fencing, the loss of another voter, or a failed resource on another node. Returns null
- * if there is nothing. Costs no plan, and names no resource, which ACLs might hide. */
+ * if there is nothing. Costs no plan. */
 const char *mu_procedure_find_incident(struct mu_arena *arena, const struct mu_state *state,
                                        const char *name, int64_t since_ms);
 

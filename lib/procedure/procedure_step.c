@@ -173,6 +173,7 @@ drill_step(struct mu_arena *arena, const struct mu_procedure_input *input)
         .facts = input->facts,
         .is_idle = input->is_idle,
         .is_fenced = mu_drill_fence_is_done(state),
+        .has_unplanned_fencing = mu_procedure_find_current_fencing(arena, state) != NULL,
         .is_occupied = input->is_idle && mu_drill_record_is_draining(&record->drill) &&
                        is_occupied(arena, input, record->drill.origin),
         .is_expired = !mu_procedure_is_unexpired(&record->current, state->wall_ms)};

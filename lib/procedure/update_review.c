@@ -32,6 +32,14 @@ health_check_describe(struct mu_arena *arena, const struct mu_procedure_input *i
 }
 
 const char *
+mu_update_review_find_fencing(struct mu_arena *arena, const struct mu_state *state)
+{
+    const int64_t since_ms = state->jobs.update.baseline.since_ms;
+
+    return since_ms != 0 ? mu_procedure_find_fencing(arena, state, since_ms, NULL) : NULL;
+}
+
+const char *
 mu_update_review_find_incident(struct mu_arena *arena, const struct mu_procedure_input *input)
 {
     const int64_t since_ms = input->state->jobs.update.baseline.since_ms;
@@ -40,7 +48,7 @@ mu_update_review_find_incident(struct mu_arena *arena, const struct mu_procedure
     if (since_ms == 0) {
         return NULL;
     }
-    text = mu_procedure_find_fencing(arena, input->state, since_ms);
+    text = mu_update_review_find_fencing(arena, input->state);
     text = text ? text : mu_update_return_find_failure(arena, input->snapshot, since_ms);
     return text ? text : health_check_describe(arena, input, MU_CHECK_WAIT_OVERDUE);
 }
@@ -54,11 +62,12 @@ mu_update_review_find_departure(struct mu_arena *arena, const struct mu_state *s
     for (uint32_t i = 0; since_ms != 0 && i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
 
-        /* A user can accept a fencing before it has finished. */
+        /* A node that has left in the second of the start was skipped. A user can accept a fencing
+         * before it has finished. */
         if (node->state == MU_NODE_STATE_DOWN && mu_state_is_voter(node) &&
-            node->since_ms > since_ms && node->since_ms <= state->wall_ms &&
+            node->since_ms > since_ms + 1 && node->since_ms <= state->wall_ms &&
             !mu_update_is_node_drained(update, node->name) &&
-            (!node->was_fenced || mu_procedure_find_fencing(arena, state, since_ms))) {
+            (!node->was_fenced || mu_update_review_find_fencing(arena, state))) {
             return mu_text_make(arena, "node \"%s\" has left the cluster", node->name);
         }
     }
@@ -179,19 +188,19 @@ mu_update_review_before_batch(struct mu_arena *arena, const struct mu_procedure_
 {
     const struct mu_state *state = input->state;
     struct mu_update_baseline *baseline = &next->baseline;
-    const char *failure = NULL;
+    const char *failure = mu_update_review_find_fencing(arena, state);
     const char *hold = mu_update_review_find_hold(arena, input);
     char end[MU_TIME_SIZE];
 
     if (mu_state_level(state) < MU_FEATURE_PROCEDURE ||
-        (!has_pending && !baseline->has_tolerance)) {
+        (!failure && !has_pending && !baseline->has_tolerance)) {
         return true;
     }
     if (baseline->since_ms == 0) {
-        baseline->since_ms = state->wall_ms;
+        baseline->since_ms = mu_procedure_mark_start(state);
     } else if (has_pending) {
         failure = mu_update_review_find_incident(arena, input);
-    } else {
+    } else if (!failure) {
         failure = health_check_describe(arena, input, MU_CHECK_WAIT_UNREACHABLE);
     }
     if (failure) {

@@ -19,6 +19,9 @@ bool mu_update_review_before_batch(struct mu_arena *arena, const struct mu_proce
 bool mu_update_review_confirm_batch(struct mu_arena *arena, const struct mu_procedure_input *input,
                                     struct mu_update *next);
 
+/* Describes a fencing that no user has accepted, or returns null. */
+const char *mu_update_review_find_fencing(struct mu_arena *arena, const struct mu_state *state);
+
 /* Describes a fencing or a failed resource that no user has accepted, or returns null. */
 const char *mu_update_review_find_incident(struct mu_arena *arena,
                                            const struct mu_procedure_input *input);

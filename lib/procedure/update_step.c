@@ -466,16 +466,16 @@ blocked_nodes_wait_or_time_out(struct stepping *work, const char *const *names, 
     return is_blocked;
 }
 
-/* Returns whether an incident during the drain has stopped the batch. */
+/* Returns whether an incident has stopped the batch before its command or its reboot. */
 static bool
-drain_incident_check(struct stepping *work, const struct mu_update_plan_input *list)
+batch_incident_check(struct stepping *work, const struct mu_update_plan_input *list)
 {
     const char *incident = mu_update_review_find_incident(work->arena, work->input);
 
     for (uint32_t i = 0; incident && i < list->nodes_count; i++) {
         struct mu_update_node *node = node_get(work, list->nodes[i]);
 
-        if (is_node_undamaged(work, node)) {
+        if (node->phase == MU_UPDATE_NODE_DRAINING && is_node_undamaged(work, node)) {
             node->phase = MU_UPDATE_NODE_PENDING;
         } else {
             node_mark_failed(work, node, incident);
@@ -495,6 +495,10 @@ batch_launch(struct stepping *work, enum mu_update_phase phase)
     const char *departure = mu_update_review_find_departure(work->arena, work->state);
     struct mu_update_plan_check check = {MU_UPDATE_PLAN_WAITING, BUSY};
 
+    if (list.nodes_count > 0 && mu_update_review_find_fencing(work->arena, work->state) &&
+        !mu_procedure_awaits_fencing(work->state) && batch_incident_check(work, &list)) {
+        return;
+    }
     if (list.nodes_count > 0 && work->input->is_idle) {
         check = mu_update_plan_check_drain(
             work->arena, &list, phase == MU_UPDATE_NODE_DRAINING ? &work->next.services : NULL);
@@ -514,7 +518,7 @@ batch_launch(struct stepping *work, enum mu_update_phase phase)
         }
     }
     if (phase == MU_UPDATE_NODE_DRAINING && check.state == MU_UPDATE_PLAN_READY &&
-        drain_incident_check(work, &list)) {
+        batch_incident_check(work, &list)) {
         return;
     }
     if (check.state == MU_UPDATE_PLAN_READY && departure) {

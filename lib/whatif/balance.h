@@ -47,6 +47,7 @@ struct mu_balance_input {
     struct mu_loads loads;
     struct mu_balance_history history;
     const char *procedure; /* Describes another procedure that is in progress; or null. */
+    const char *fencing;   /* Describes a fencing since the start of the last move; or null. */
     uint32_t moves_max;    /* 0: all that help. */
 };
 

@@ -144,21 +144,26 @@ move_gain_verify(struct mu_arena *arena, const struct mu_balance_input *input,
     const int64_t age_ms = now_ms - mu_balance_move_finished_ms(input->snapshot, record);
     const int32_t gain = gain_measure(&input->loads, move);
 
-    if (age_ms < policy->settle_ms) {
+    if (age_ms < policy->settle_ms && !input->fencing) {
         return;
     }
-    if (age_ms >= policy->settle_ms * REVIEW_HOLDS || (int64_t)gain * 2 >= mu_balance_gain(move)) {
+    if (age_ms >= policy->settle_ms * REVIEW_HOLDS ||
+        (!input->fencing && (int64_t)gain * 2 >= mu_balance_gain(move))) {
         step->reviewed_ms = record->wall_ms;
         return;
     }
     step->action = MU_BALANCE_PAUSE;
     step->until_ms = now_ms + policy->settle_ms * MU_BALANCE_DAY_HOLDS;
     step->message = mu_balance_format_pause_message(
-        arena, mu_text_make(arena,
-                            "the move of %s to %s in revision %s gained %d percentage points of "
-                            "%s, less than half of the expected %d",
-                            move->resource, move->to.node, record->revision, gain > 0 ? gain : 0,
-                            mu_balance_metric_name(move->metric), mu_balance_gain(move)));
+        arena,
+        input->fencing
+            ? mu_text_make(arena, "after the move in revision %s, %s", record->revision,
+                           input->fencing)
+            : mu_text_make(arena,
+                           "the move of %s to %s in revision %s gained %d percentage points of "
+                           "%s, less than half of the expected %d",
+                           move->resource, move->to.node, record->revision, gain > 0 ? gain : 0,
+                           mu_balance_metric_name(move->metric), mu_balance_gain(move)));
 }
 
 static void

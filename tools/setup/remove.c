@@ -124,7 +124,8 @@ message_option_make(struct mu_tool *tool, const char *name)
 static const char *
 admission_renew(struct mu_tool *tool, struct mu_admission *admission)
 {
-    const char *conflict = mu_admission_start_procedure(tool, admission);
+    const char *fencing = mu_admission_find_fencing(tool, admission);
+    const char *conflict = fencing ? fencing : mu_admission_start_procedure(tool, admission);
     const char *cause =
         conflict || tool->is_forced ? conflict : mu_admission_find_new_incident(tool, admission);
 
@@ -243,6 +244,14 @@ node_stop(struct mu_tool *tool, void *context, struct mu_errbuf *err)
                       "destroy --force\" on it, then run this command again",
                       removal->name);
         return -EIO;
+    }
+    refusal = mu_admission_find_fencing(tool, &removal->admission);
+    if (refusal) {
+        mu_errbuf_set(
+            err,
+            "cannot remove node \"%s\": %s; check \"muster status\", then run this command again",
+            removal->name, refusal);
+        return -ECANCELED;
     }
     return corosync_leave_ensure(tool, removal, err);
 }

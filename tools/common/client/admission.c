@@ -57,6 +57,11 @@ mu_admission_start_procedure(struct mu_tool *tool, struct mu_admission *admissio
     if (admission->owner == 0) {
         admission->owner = mu_clock_monotonic_us() ^ ((int64_t)getpid() << 30);
     }
+    if (!admission->is_started) {
+        json_auto_t *progress = mu_admission_query_progress(admission);
+
+        admission->mark = mu_field_number(progress, "mark");
+    }
     answer = procedure_control_send(admission, is_check ? "check" : "start");
     code = answer ? mu_field_number(json_object_get(answer, "error"), "code") : -ETIMEDOUT;
     /* A check needs no storage. After a failed renewal, the record is still there. */
@@ -75,14 +80,36 @@ mu_admission_start_procedure(struct mu_tool *tool, struct mu_admission *admissio
     return refusal;
 }
 
+static json_t *
+check_send(const struct mu_admission *admission, int64_t since_ms)
+{
+    return mu_client_exchange(
+        json_pack("{s:s, s:s, s:s, s:s*, s:I, s:I, s:o*}", "request", "procedure-control", "action",
+                  "check", "kind", mu_procedure_kind_name(admission->kind), "node", admission->node,
+                  "owner", (json_int_t)admission->owner, "since_ms", (json_int_t)since_ms, "mark",
+                  admission->mark != 0 ? json_integer(admission->mark) : NULL));
+}
+
 json_t *
 mu_admission_query_incidents(const struct mu_admission *admission)
 {
-    return mu_client_exchange(
-        json_pack("{s:s, s:s, s:s, s:s*, s:I, s:I}", "request", "procedure-control", "action",
-                  "check", "kind", mu_procedure_kind_name(admission->kind), "node", admission->node,
-                  "owner", (json_int_t)admission->owner, "since_ms",
-                  (json_int_t)(admission->since_ms != 0 ? admission->since_ms : INT64_MAX)));
+    return check_send(admission, admission->since_ms != 0 ? admission->since_ms : INT64_MAX);
+}
+
+json_t *
+mu_admission_query_progress(const struct mu_admission *admission)
+{
+    json_auto_t *answer = check_send(admission, INT64_MAX);
+
+    return json_incref(json_object_get(answer, "result"));
+}
+
+const char *
+mu_admission_find_fencing(struct mu_tool *tool, const struct mu_admission *admission)
+{
+    json_auto_t *progress = admission->mark != 0 ? mu_admission_query_progress(admission) : NULL;
+
+    return mu_arena_strdup(&tool->arena, mu_field_text(progress, "fencing"));
 }
 
 const char *

@@ -23,6 +23,7 @@ struct mu_admission {
     const char *drill;   /* The encoded plan of a live drill that the cluster is to direct. */
     int64_t owner;       /* Set by the first request. */
     int64_t since_ms; /* The daemon's wall clock at the first mu_admission_find_new_incident(). */
+    int64_t mark;     /* Later fencings are unplanned; 0: the daemon cannot report them. */
     bool is_started;
     bool is_refused; /* The last request was refused by the rule, and has not merely failed. */
 };
@@ -36,6 +37,12 @@ json_t *mu_admission_query_incidents(const struct mu_admission *admission);
 /* Returns what has happened since the first call that must stop the procedure, or null. Make that
  * call after the admission. */
 const char *mu_admission_find_new_incident(struct mu_tool *tool, struct mu_admission *admission);
+
+/* Returns the result of a check that no incident fails, a new reference; or null. */
+json_t *mu_admission_query_progress(const struct mu_admission *admission);
+
+/* Describes an unplanned fencing since the admission, or returns null. */
+const char *mu_admission_find_fencing(struct mu_tool *tool, const struct mu_admission *admission);
 
 /* Finishes or cancels the procedure, if it was started. */
 void mu_admission_end_procedure(struct mu_tool *tool, struct mu_admission *admission,

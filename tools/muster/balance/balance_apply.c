@@ -68,6 +68,16 @@ is_move_finished(const json_t *status, void *context)
 }
 
 static int
+fencing_check(struct mu_tool *tool, const struct change *change)
+{
+    const char *fencing = mu_admission_find_fencing(tool, &change->admission);
+
+    return fencing ? mu_tool_fail(tool, "load balancing has stopped: %s; run \"muster status\"",
+                                  fencing)
+                   : MU_TOOL_OK;
+}
+
+static int
 move_await(struct mu_tool *tool, struct change *change)
 {
     const char *resource = change->move->resource;
@@ -77,6 +87,7 @@ move_await(struct mu_tool *tool, struct change *change)
     int code = mu_live_wait(tool, tool->timeout_ms >= 0 ? tool->timeout_ms : (int64_t)WAIT_MS,
                             is_move_finished, change, &status, &is_done);
 
+    code = code ? code : fencing_check(tool, change);
     if (!code && !is_done) {
         code = mu_tool_fail(tool,
                             "timed out waiting for resource \"%s\" to move; the move "
@@ -142,6 +153,7 @@ move_review(struct mu_tool *tool, struct change *change)
     bool is_idle;
     int code = mu_client_wait_idle(tool, &is_idle);
 
+    code = code ? code : fencing_check(tool, change);
     code = code ? code : mu_live_status(tool, &status);
     loss = code ? NULL : mu_tolerance_watch_find_loss(tool, &change->tolerance, status);
     return loss ? mu_tool_fail(tool, "cannot move resource \"%s\": %s; run \"muster check\"",

@@ -387,6 +387,7 @@ client_side_step_run(struct mu_live_drill *drill, struct mu_tool *scratch,
             mu_hazard_read_audit_facts(json_object_get(drill->status, "cluster"), &scratch->arena),
         .is_occupied = json_is_false(json_object_get(origin, "empty")),
         .is_idle = is_idle(drill),
+        .has_unplanned_fencing = mu_admission_find_fencing(scratch, &drill->admission) != NULL,
         .is_fenced = was_fenced(drill)};
     struct mu_drill_record next = drill->record;
     enum mu_drill_step step;
@@ -619,6 +620,7 @@ failback_finish(struct mu_live_drill *drill)
 static int
 drill_finish(struct mu_live_drill *drill)
 {
+    const char *fencing;
     bool has_passed;
     int code;
 
@@ -627,6 +629,11 @@ drill_finish(struct mu_live_drill *drill)
     }
     if (drill->phases[MU_LIVE_DRILL_FAILBACK].started_ms != 0) {
         failback_finish(drill);
+    }
+    fencing = mu_admission_find_fencing(drill->tool, &drill->admission);
+    if (fencing) {
+        finding_add(drill,
+                    mu_text_make(&drill->tool->arena, "%s; run \"muster fence history\"", fencing));
     }
     if (is_fencing_pending(drill)) {
         finding_add(drill,
