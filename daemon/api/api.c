@@ -229,7 +229,8 @@ request_run(struct mu_api *api, const struct mu_api_task *task)
                              "\"muster version\" to check that the client and "
                              "musterd have the same version");
     } else {
-        answer_request(api, &(struct mu_api_call){task->client, who, request});
+        mu_api_access_run_logged(api, &(struct mu_api_call){task->client, who, request},
+                                 answer_request);
     }
     json_decref(request);
 }
@@ -253,7 +254,7 @@ answer_cheaply(struct mu_api *api, const struct mu_api_call *call,
         mu_request_cost_has_acl_work(state, call->credentials, kind, call->request)) {
         return false;
     }
-    answer_request(api, call);
+    mu_api_access_run_logged(api, call, answer_request);
     return true;
 }
 

@@ -2,14 +2,18 @@
 /* Keeps the credentials of connected clients and the cached ACL view, and filters all text
  * that is sent to a client. lib/api/authorize.h makes the decisions. */
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/access_log.h"
 #include "api/request_cost.h"
 #include "api/response.h"
 #include "base/heap.h"
 #include "daemon/api/api_private.h"
 #include "show/acl_view.h"
+#include "sys/clock.h"
+#include "sys/log.h"
 
 struct client {
     uint64_t id;
@@ -22,6 +26,8 @@ struct mu_api_access {
     uint32_t clients_count;
     uint32_t clients_capacity;
     struct mu_acl_view view;
+    struct mu_access_log log;
+    struct mu_errbuf refusal; /* Why the current request was refused, or empty. */
 };
 
 struct mu_api_access *
@@ -168,7 +174,39 @@ json_send_unfiltered(struct mu_api *api, uint64_t client, json_t *answer)
 void
 mu_api_access_refuse(struct mu_api *api, uint64_t client, int error, const char *text)
 {
+    /* The text of another error can quote a secret from the request. */
+    mu_errbuf_set(&api->access->refusal, "%s",
+                  error == -EPERM || error == -EACCES ? text : strerror(-error));
     json_send_unfiltered(api, client, mu_response_make_error(error, text));
+}
+
+static void
+entry_log(struct mu_api *api, const struct mu_api_task *task)
+{
+    const char *line =
+        mu_access_log_admit_entry(&api->access->log, task->data, mu_clock_now(), &api->scratch);
+
+    if (line) {
+        mu_log(MU_TRACE_INFO, "%s", line);
+    }
+}
+
+void
+mu_api_access_run_logged(struct mu_api *api, const struct mu_api_call *call,
+                         void (*handler)(struct mu_api *, const struct mu_api_call *))
+{
+    /* The response can end the client, and so release its credentials. */
+    const struct mu_api_credentials who = *call->credentials;
+    char *refusal = api->access->refusal.text;
+    struct mu_access_log_entry entry;
+
+    refusal[0] = '\0';
+    handler(api, call);
+    if (mu_access_log_make_entry(&who, call->request, refusal[0] ? refusal : NULL, &api->scratch,
+                                 &entry)) {
+        mu_api_worker_run_in_daemon(
+            api, &(struct mu_api_task){entry_log, call->client, &entry, sizeof(entry), NULL, 0});
+    }
 }
 
 void

@@ -201,6 +201,10 @@ bool mu_api_access_precompute_acls(struct mu_api *api, const struct mu_api_crede
 void mu_api_access_refuse(struct mu_api *api, uint64_t client, int error,
                           const char *text);
 
+/* Runs 'handler', and logs the user if the request is privileged; see api/access_log.h. */
+void mu_api_access_run_logged(struct mu_api *api, const struct mu_api_call *call,
+                              void (*handler)(struct mu_api *, const struct mu_api_call *));
+
 /* Send a response or an event without what the client may not see. */
 void mu_api_access_respond(struct mu_api *api, uint64_t client, const char *text,
                            size_t size);

@@ -353,17 +353,20 @@ node_query_authorize(const struct mu_authorize_client *client, const char *name,
         return -EACCES;
     }
     if (permission == MU_NODE_PERMISSION_ROOT && client->who->uid != 0) {
-        mu_errbuf_set(err, "permission denied: only root can send this type of "
-                           "node query; to read the output of your own job, "
-                           "use the request \"job-output\"");
+        mu_errbuf_set(err, "permission denied: only root can send the node query \"%s\"; %s",
+                      mu_node_query_name(query.type),
+                      query.type == MU_NODE_QUERY_JOB_OUTPUT
+                          ? "to read the output of your own job, use the request \"job-output\""
+                          : "run the command as root");
         return -EACCES;
     }
-    if (view && (permission == MU_NODE_PERMISSION_WRITE_NODES ||
+    if (view && (permission == MU_NODE_PERMISSION_WRITE_ALL ||
                  permission == MU_NODE_PERMISSION_WRITE_RESOURCES)) {
         const struct mu_doc_element *configuration =
             mu_doc_first_named(mu_doc_root(view->cib), "configuration");
-        const struct mu_doc_element *section = mu_doc_first_named(
-            configuration, permission == MU_NODE_PERMISSION_WRITE_NODES ? "nodes" : "resources");
+        const struct mu_doc_element *section = permission == MU_NODE_PERMISSION_WRITE_ALL
+                                                   ? NULL
+                                                   : mu_doc_first_named(configuration, "resources");
 
         return mu_acl_check_write(view->acl, section ? section : configuration, "change", err);
     }

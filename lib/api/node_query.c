@@ -128,6 +128,12 @@ mu_node_query_format(const struct mu_node_query *query, struct mu_arena *arena)
     mu_unreachable();
 }
 
+const char *
+mu_node_query_name(enum mu_node_query_type type)
+{
+    return rows[type].name;
+}
+
 enum mu_node_query_permission
 mu_node_query_permission(const char *wire)
 {

@@ -48,7 +48,7 @@ enum mu_node_query_permission {
     MU_NODE_PERMISSION_READ,            /* Read access to the whole CIB. */
     MU_NODE_PERMISSION_JOURNAL,         /* READ, and what service_log.h requires. */
     MU_NODE_PERMISSION_WRITE,           /* Root or the group muster. */
-    MU_NODE_PERMISSION_WRITE_NODES,     /* With ACLs, write access to the nodes section. */
+    MU_NODE_PERMISSION_WRITE_ALL,       /* With ACLs, write access to the whole configuration. */
     MU_NODE_PERMISSION_WRITE_RESOURCES, /* With ACLs, write access to the resources section. */
     MU_NODE_PERMISSION_FENCE,           /* With ACLs, the right to fence the query's node. */
     MU_NODE_PERMISSION_ROOT,
@@ -71,6 +71,9 @@ MU_NODISCARD int mu_node_query_parse(const char *wire, struct mu_node_query *ret
 
 /* Returns the string of 'query' on the wire, or null if that is empty. */
 const char *mu_node_query_format(const struct mu_node_query *query, struct mu_arena *arena);
+
+/* Returns the name of 'type' on the wire. */
+const char *mu_node_query_name(enum mu_node_query_type type);
 
 /* Returns what a client needs to send 'wire'; DENIED if it does not parse. */
 enum mu_node_query_permission mu_node_query_permission(const char *wire);
