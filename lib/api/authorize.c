@@ -13,6 +13,7 @@
 #include "base/value.h"
 #include "doc/doc_patch.h"
 #include "doc/doc_path.h"
+#include "model/acl_effective.h"
 #include "model/acl_override.h"
 #include "model/acl_root.h"
 #include "replica/feature.h"
@@ -283,6 +284,9 @@ config_authorize(struct mu_acl_view *view, struct mu_request *change, struct mu_
     }
     if (rc == 0) {
         rc = mu_acl_root_check_escalation(scratch, current, wanted, &view->user, err);
+    }
+    if (rc == 0) {
+        rc = mu_acl_effective_check(scratch, current, wanted, &view->user, err);
     }
     if (rc == 0) {
         mu_text_buffer_init(&text, scratch);

@@ -595,16 +595,30 @@ has_same_attributes(const struct mu_doc_element *a, const struct mu_doc_element 
     return mu_text_equal_or_null(mu_doc_text(a), mu_doc_text(b));
 }
 
-/* Any user may create a plain container element, except within the ACLs. */
+/* Any user may create an element that has at most an id, except within the ACLs. Some of them take
+ * effect by themselves, such as a resource_ref, so they must hold something that the user may
+ * write. */
 static bool
-is_plain_container(const struct mu_doc_element *element)
+is_plain_container(const struct mu_acl *acl, const struct mu_doc_element *element)
 {
+    bool is_harmless = mu_names_is_among(
+        mu_doc_name(element),
+        "crm_config nodes resources constraints rsc_defaults op_defaults fencing-topology tags alerts "
+        "cluster_property_set instance_attributes meta_attributes utilization operations");
+
+    if (mu_doc_attributes_count(element) != (mu_doc_get(element, "id") ? 1U : 0U)) {
+        return false;
+    }
     for (const struct mu_doc_element *one = element; one; one = mu_doc_parent(one)) {
         if (mu_doc_is(one, "acls")) {
             return false;
         }
     }
-    return mu_doc_attributes_count(element) == (mu_doc_get(element, "id") ? 1u : 0u);
+    for (const struct mu_doc_element *one = element; one && !is_harmless;
+         one = mu_doc_walk(one, element)) {
+        is_harmless = mu_acl_get_access(acl, one, NULL) == MU_ACL_WRITE;
+    }
+    return is_harmless;
 }
 
 struct change {
@@ -658,7 +672,7 @@ changes_check(const struct change *change, const bool *is_there, struct mu_arena
 
         if (change->was[i] != MU_INDEX_NONE) {
             rc = common_element_check(change, i, newest);
-        } else if (!is_plain_container(element)) {
+        } else if (!is_plain_container(change->to, element)) {
             rc = mu_acl_check_write(change->to, element, "create", change->err);
         }
     }
