@@ -5,7 +5,8 @@
 /* Setup channel: messages between two machines that both know a join code or a secret.
  *
  * See sys/tls.h, with a key that is slowly made from the code. Each side proves that it knows the
- * code before any message is sent; a peer without it learns nothing. Messages are JSON objects. */
+ * code before any message is sent; a peer without it learns nothing. Messages are JSON objects.
+ * Each connection is held by an unprivileged process; see proxy.h. */
 
 #include <jansson.h>
 #include <stdint.h>
@@ -53,7 +54,7 @@ MU_NODISCARD int mu_setup_channel_accept(struct mu_setup_listener *listener, int
 void mu_setup_channel_drop_pending(struct mu_setup_listener *listener);
 
 /* Performs the handshake on 'fd', which it takes over. Returns 0, -EACCES if the peer has the wrong
- * code, or -EPIPE if it sends nothing valid. */
+ * code, -EPIPE if it sends nothing valid, or another negative errno. */
 MU_NODISCARD int mu_setup_channel_open(int fd, const struct mu_tls_key *key, enum mu_tls_role role,
                                        struct mu_setup_channel **ret_channel);
 
