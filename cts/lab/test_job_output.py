@@ -110,6 +110,8 @@ chain in {{ type filter hook input priority 0; tcp dport {PORT} drop; }}
         with ThreadPoolExecutor() as pool:
             traffic = pool.submit(self.fetch, "node3")
             listeners = lab.wait(self.listeners, "node2 offers the output")
+            lab.wait(lambda: lab.shell("node2", "pgrep -U nobody muster-transfer || true"),
+                     "the sender has given up root")
         self.assertEqual(listeners, [f"{lab.node('node2')['address']}:{PORT}"])
         self.assertGreater(traffic.result(), SIZE)
         lab.wait(lambda: not self.listeners(), "the unused offer expires")
