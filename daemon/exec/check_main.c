@@ -173,8 +173,7 @@ transfer_configure(struct check *check, const char *url)
            !curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_body) &&
            !curl_easy_setopt(curl, CURLOPT_WRITEDATA, check) &&
            !curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, on_header) &&
-           !curl_easy_setopt(curl, CURLOPT_HEADERDATA, check) &&
-           trust_configure(curl, check->ca);
+           !curl_easy_setopt(curl, CURLOPT_HEADERDATA, check) && trust_configure(curl, check->ca);
 }
 
 /* Returns why the transfer was no test of the service, or null. */
@@ -274,7 +273,7 @@ main(void)
     if (error) {
         (void)fprintf(stderr, "cannot drop privileges: %s\n", strerror(-error));
     } else if (check.curl && transfer_configure(&check, url) &&
-        setitimer(ITIMER_REAL, &timer, NULL) == 0) {
+               setitimer(ITIMER_REAL, &timer, NULL) == 0) {
         status = result_report(&check, curl_easy_perform(check.curl));
     } else {
         (void)fputs("cannot initialize libcurl\n", stderr);
