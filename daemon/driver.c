@@ -43,6 +43,7 @@
 #include "daemon/services/resilience.h"
 #include "daemon/services/startup.h"
 #include "daemon/services/watchdog.h"
+#include "daemon/store/crash_file.h"
 #include "daemon/store/event_log.h"
 #include "daemon/store/fallback_file.h"
 #include "daemon/store/identity.h"
@@ -50,6 +51,7 @@
 #include "node/core.h"
 #include "replica/load_targets.h"
 #include "replica/state.h"
+#include "sched/suspension.h"
 #include "show/hazard.h"
 #include "sys/clock.h"
 #include "sys/log.h"
@@ -62,6 +64,8 @@ enum {
     TRIM_DELAY_MS = 10000, /* Memory is given back when a burst is over. */
     ZONE_MS = 60000,       /* Somebody may set the machine's zone anew. */
     STEP_LONG_MS = 1000,   /* A step that takes longer is worth a line. */
+    HUNG_S = 10,           /* The peers exclude a silent daemon then, and later fence its node. */
+    HUNG_WATCHDOG_S = 5,   /* The next daemon must feed the watchdog in time. */
 };
 
 /* ---- Beginning and end --------------------------------------------------- */
@@ -329,6 +333,19 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
     }
 }
 
+static void
+core_step(struct mu_driver *driver, const struct mu_event *event, struct mu_effects *ret_effects)
+{
+    const struct mu_state *state = mu_core_get_state(driver->core);
+    const int hung_s = state->nodes_count > 1 ? HUNG_S : 0;
+
+    mu_crash_file_set_timeout(driver->watchdog.fd >= 0 ? HUNG_WATCHDOG_S : hung_s);
+    mu_crash_file_enter();
+    mu_core_step(driver->core, event, ret_effects);
+    mu_crash_file_leave();
+    mu_crash_file_write(mu_crash_loop_get_record(driver->core));
+}
+
 void
 mu_driver_step(struct mu_driver *driver, struct mu_event *event)
 {
@@ -348,7 +365,7 @@ mu_driver_step(struct mu_driver *driver, struct mu_event *event)
     }
     event->zone = &driver->zone;
     driver->is_stepping = true;
-    mu_core_step(driver->core, event, &effects);
+    core_step(driver, event, &effects);
     took_ms = mu_clock_now().ms - now.ms;
     if (took_ms >= STEP_LONG_MS) {
         mu_log_with(MU_TRACE_WARNING,
@@ -401,6 +418,7 @@ open_store(struct mu_driver *driver, struct mu_errbuf *err)
         }
     }
     if (!error) {
+        mu_crash_file_open(settings->run_folder);
         error = mu_store_load(driver->store, &driver->content, err);
     }
     return error;
@@ -468,7 +486,9 @@ on_request(void *context, uint64_t client,
 {
     struct mu_driver *driver = context;
 
+    mu_crash_file_enter();
     mu_api_request(driver->api, client, credentials, json, size);
+    mu_crash_file_leave();
     arm_once(&driver->trim, TRIM_DELAY_MS);
 }
 
@@ -684,7 +704,7 @@ api_alert_test(void *context, const char *id, uint64_t test)
     return mu_alerts_test(driver->alerts, driver->core, &driver->zone, id, test);
 }
 
-/* Without Corosync's votes there is no verdict. */
+/* Without Corosync's votes, or without planning, there is no verdict. */
 static const struct mu_snapshot *
 snapshot_take(void *user, struct mu_arena *arena, struct mu_audit_facts *facts)
 {
@@ -692,11 +712,14 @@ snapshot_take(void *user, struct mu_arena *arena, struct mu_audit_facts *facts)
     const struct mu_status_context sight = {.state = mu_core_get_state(driver->core),
                                    .readings = api_readings(user)};
     json_t *hazards = mu_hazard_build_audit_facts(&sight, arena);
+    const struct mu_snapshot *snapshot = NULL;
 
     *facts = mu_hazard_read_audit_facts(hazards, arena);
     json_decref(hazards);
-    return facts->votes ? mu_core_make_snapshot(driver->core, arena, mu_clock_wall_ms())
-                        : NULL;
+    if (facts->votes) {
+        snapshot = mu_core_make_snapshot(driver->core, arena, mu_clock_wall_ms());
+    }
+    return snapshot && !mu_suspension_find_cause(arena, snapshot) ? snapshot : NULL;
 }
 
 static void
@@ -707,7 +730,9 @@ on_changed(void *user)
     char status[sizeof(driver->status)] = "waiting for the cluster";
     const char *trouble = mu_ring_trouble(driver->ring);
 
+    mu_crash_file_enter();
     mu_api_changed(driver->api);
+    mu_crash_file_leave();
     if (mu_core_is_quorate(driver->core) &&
         state->members_count == mu_state_count_voters(state)) {
         mu_ring_unblock_restore_qdevice(&driver->device_votes);
@@ -1088,8 +1113,11 @@ on_stand(void *user)
     struct mu_driver *driver = user;
 
     if (mu_core_get_phase(driver->core) == MU_CORE_ACTIVE) {
-        struct mu_alert_health stand = mu_api_stand(driver->api);
+        struct mu_alert_health stand;
 
+        mu_crash_file_enter();
+        stand = mu_api_stand(driver->api);
+        mu_crash_file_leave();
         arm_by(&driver->stand, mu_alerts_check_health(driver->alerts, driver->core,
                                                  &driver->zone, &stand));
     } else {
@@ -1241,6 +1269,7 @@ mu_driver_free(struct mu_driver *driver)
     mu_readings_free(driver->readings);
     mu_fence_watch_free(driver->fence_watch);
     if (driver->store) {
+        mu_crash_file_close();
         mu_store_close(driver->store);
     }
     mu_watchdog_release(&driver->watchdog);

@@ -13,6 +13,7 @@
 #include "daemon/recorder/recording.h"
 #include "daemon/services/guard_link.h"
 #include "daemon/services/startup.h"
+#include "daemon/store/crash_file.h"
 #include "daemon/store/fallback_file.h"
 #include "replica/state.h"
 #include "sys/clock.h"
@@ -73,6 +74,8 @@ driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
                 .watchdog_ms = driver->watchdog.timeout_ms,
                 .moved = moved,
                 .moved_count = moved_count,
+                .crashes_count = mu_crash_file_read().count,
+                .crashed_config = mu_crash_file_read().config,
             },
     };
 

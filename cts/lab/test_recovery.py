@@ -16,7 +16,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 import test_database  # noqa: E402
 import test_setup  # noqa: E402
-from lab import SKIPPED, Lab, run_tests  # noqa: E402
+from lab import SKIPPED, Lab, LabTest, run_tests  # noqa: E402
 
 CRITICAL = 2
 STATE = "/var/lib/muster"
@@ -168,6 +168,38 @@ class TwoNodes(test_database.DatabaseTest):
         self.example("confirm")
         self.wait_served("after the split")
         self.wait_status(1, 0)
+
+
+class CrashLoop(LabTest):
+    example = TwoNodes.example
+
+    @classmethod
+    def make_lab(cls):
+        return Lab(2)
+
+    def crash(self, node):
+        """Kill the daemon as a fault does. SIGILL causes no report of a sanitizer."""
+        def read_pid():
+            return self.lab.shell(node, "cat /run/muster/musterd.pid").strip()
+
+        pid = read_pid()
+        self.lab.shell(node, f"kill -ILL {pid}")
+        self.lab.wait(lambda: read_pid() not in ("", pid), "musterd has restarted")
+        self.lab.wait_online()
+
+    def test_repeated_crashes_suspend_planning_and_harm_nothing(self):
+        self.done("configure", "primitive", "power", "stonith:fence_lab")
+        self.define("web")
+        for node in self.lab.nodes * 3:
+            self.crash(node)
+        for node in self.lab.nodes:
+            status = self.status(node)
+            self.assertEqual(status["problems"][0]["code"], "planning")
+            self.assertEqual(status["cluster"]["tolerates"], 0)
+        self.example("planning-resume")
+        self.settle()
+        self.assertEqual(self.status()["fencing"], [])
+        self.assertEqual(self.resource("web")["role"], "Started")
 
 
 class Reuse(unittest.TestCase):

@@ -17,6 +17,7 @@ OWNERS: dict[str, set[str]] = {
     "applied": {"applied"},
     "arming": {"arming"},
     "coordination": {"coordination"},
+    "crash_loop": {"crash_loop"},
     "execution": {"execution", "agents", "param_cache", "fenced", "recurring", "links", "overtime",
                   "health",
                   "link_report"},

@@ -30,6 +30,20 @@ is_plan_of_state(const struct mu_api *api)
            state->config == api->sight.snapshot->config;
 }
 
+/* No audit runs without planning, and the last verdict no longer holds. */
+static void
+outlook_override(struct mu_status_context *sight)
+{
+    static const struct mu_resilience_answer suspended = {
+        .text = "tolerates no node failure: planning is suspended",
+        .figure = "planning is suspended",
+        .is_current = true};
+
+    if (sight->plan && sight->plan->suspension) {
+        sight->outlook = &suspended;
+    }
+}
+
 const struct mu_status_context *
 mu_api_sight_facts(struct mu_api *api)
 {
@@ -65,6 +79,7 @@ mu_api_sight_facts(struct mu_api *api)
     if (!is_plan_of_state(api)) {
         plan_drop(api);
     }
+    outlook_override(sight);
     return sight;
 }
 
@@ -133,6 +148,7 @@ mu_api_sight_look(struct mu_api *api)
         api->seen_position = sight->state->position;
         api->seen_compactions = sight->state->compactions_count;
         api->seen_quorate = sight->is_quorate;
+        outlook_override(sight);
     }
     return sight;
 }
@@ -225,6 +241,7 @@ mu_api_stand(struct mu_api *api)
 
     mu_arena_reset(&api->scratch);
     stand = mu_show_stand(sight, &api->scratch);
-    stand.is_busy = !core || !mu_core_is_at_rest(core);
+    stand.is_busy =
+        !core || (!mu_core_is_at_rest(core) && !(sight->plan && sight->plan->suspension));
     return stand;
 }

@@ -553,6 +553,9 @@ mu_why_everywhere(const struct mu_why *why, uint32_t instance)
     if (about->is_disabled) {
         return mu_why_target_role(why, instance, MU_ROLE_STOPPED).text;
     }
+    if (why->plan->suspension) {
+        return why->plan->warnings[0];
+    }
     if (lacks_fence_device(why, about)) {
         return NO_DEVICE;
     }
@@ -1178,7 +1181,7 @@ mu_why_instance(const struct mu_why *why, uint32_t instance)
     struct mu_text_buffer text;
 
     if (about->node == MU_PLAN_NONE && about->current != MU_PLAN_NONE &&
-        !about->is_managed) {
+        (!about->is_managed || why->plan->suspension)) {
         return mu_text_make(why->arena, "stays on %s: %s",
                             node_name(why, about->current),
                             mu_why_everywhere(why, instance));

@@ -18,6 +18,8 @@ static const uint32_t TIMED_OPS_MAX = 64;
 static const int64_t HOLD_MS_MAX = 30000;
 static const int64_t CHECK_MS = 5000;
 static const int64_t DECIDE_LOST_MS = 2000;
+/* A large plan that is sent again while it is under way only fills the queues. */
+static const int64_t DECIDE_MS_PER_MIB = 500;
 /* However many rings follow each other, no fencing waits for longer. */
 static const int64_t TORN_MS = 5000;
 /* A forced quorum that a reload has ended is restored within this time. */
@@ -290,6 +292,10 @@ is_plan_due(const struct mu_core *core)
         !mu_instant_is_due(merge_awaited(core), core->now)) {
         return false;
     }
+    if (core->coordination.is_suspended) {
+        return core->coordination.suspended_version != state->version ||
+               mu_instant_is_due(core->coordination.plan_next_change, core->now);
+    }
     if (core->coordination.plan_hold.ms != INT64_MAX &&
         core->coordination.plan_version == state->version &&
         !mu_instant_is_due(core->coordination.plan_hold, core->now)) {
@@ -307,6 +313,13 @@ plan_compute(struct mu_core *core, const struct mu_snapshot *snapshot)
     const struct mu_plan *plan =
         mu_sched_plan(&core->coordination.plan_arena, snapshot, is_idle ? MU_SCHED_IDLE : 0);
 
+    if (plan->suspension && !core->coordination.is_suspended) {
+        mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_PLAN, "%s", plan->warnings[0]);
+    } else if (!plan->suspension && core->coordination.is_suspended) {
+        mu_core_trace(core, MU_TRACE_INFO, MU_TOPIC_PLAN, "planning has resumed");
+    }
+    core->coordination.is_suspended = plan->suspension != NULL;
+    core->coordination.suspended_version = core->state.version;
     if (plan->oscillating) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_PLAN,
                       "resource \"%s\" has conflicting constraints that would "
@@ -477,6 +490,11 @@ plan_make(struct mu_core *core)
                                plan->next_change_ms > core->wall_ms
                                    ? plan->next_change_ms - core->wall_ms
                                    : 1000);
+    if (plan->suspension) {
+        /* An empty plan would make the cluster look idle. */
+        mu_arena_reset(&core->coordination.plan_arena);
+        return;
+    }
     body = mu_body_encode(&core->coordination.plan_arena, mu_body_decide, &decide);
     digest = plan_digest(core, &decide);
     if (core->coordination.plan_version == core->state.version &&
@@ -503,6 +521,8 @@ plan_make(struct mu_core *core)
     core->coordination.plan_version = core->state.version;
     core->coordination.plan_digest = digest;
     core->coordination.decide_sent = core->now;
+    core->coordination.decide_timeout_ms =
+        DECIDE_LOST_MS + (int64_t)(body.size >> 20) * DECIDE_MS_PER_MIB;
     core->coordination.decide_sequence =
         mu_outbox_send(core, MU_MSG_DECIDE, MU_LANE_DECIDE, body);
     mu_arena_reset(&core->coordination.plan_arena);
@@ -513,6 +533,7 @@ mu_coordination_consider(struct mu_core *core)
 {
     if (!is_coordinator(core)) {
         core->coordination.is_clock_doubted = false;
+        core->coordination.is_suspended = false;
         return;
     }
     clock_check(core);
@@ -522,7 +543,7 @@ mu_coordination_consider(struct mu_core *core)
     }
     mu_expiry_consider(core);
     if (core->coordination.decide_sequence != 0 &&
-        core->now.ms - core->coordination.decide_sent.ms >= DECIDE_LOST_MS) {
+        core->now.ms - core->coordination.decide_sent.ms >= core->coordination.decide_timeout_ms) {
         core->coordination.decide_sequence = 0; /* Corosync can lose what it accepted, */
         core->coordination.plan_version = 0;    /* and that is no plan that comes again. */
     }
@@ -561,7 +582,8 @@ mu_coordination_deadline(const struct mu_core *core)
     deadline = mu_instant_min(deadline, core->coordination.plan_hold);
     if (core->coordination.decide_sequence != 0) {
         return mu_instant_min(
-            deadline, mu_instant_after(core->coordination.decide_sent, DECIDE_LOST_MS));
+            deadline, mu_instant_after(core->coordination.decide_sent,
+                                       core->coordination.decide_timeout_ms));
     }
     if (!core->state.config || is_waiting_for_nodes(&core->state) ||
         has_other_zone(core) || is_cluster_shutdown_partial(core)) {
@@ -613,6 +635,7 @@ mu_coordination_reset(struct mu_core *core)
     core->coordination.is_clock_doubted = false;
     core->coordination.plan_hold = MU_INSTANT_NEVER;
     core->coordination.plan_repeats = 0;
+    core->coordination.is_suspended = false;
     core->coordination.plan_next_change = MU_INSTANT_NEVER;
     core->coordination.check_position = 0;
     core->coordination.check_time_ms = 0;

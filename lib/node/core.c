@@ -11,6 +11,7 @@
 #include "replica/fence.h"
 #include "replica/remotes.h"
 #include "replica/runner.h"
+#include "sched/suspension.h"
 
 static const size_t ARENA_SIZE_MAX = (size_t)1 << 30;
 static const int64_t FROZEN_MS = 300;
@@ -128,6 +129,7 @@ boot(struct mu_core *core, const struct mu_event_boot *event)
     nodelist_set(core, event->nodelist, event->nodelist_count);
     core->allows_minority = event->allows_minority;
     core->is_two_node = event->is_two_node;
+    mu_crash_loop_boot(core, event);
     mu_execution_boot(core, event);
     mu_storage_boot(core, event);
     mu_fallback_load_at_boot(core, event->fallback);
@@ -241,6 +243,7 @@ consider(struct mu_core *core)
     mu_fallback_save_if_due(core);
     mu_storage_consider(core);
     mu_conflict_propose_revision(core);
+    mu_crash_loop_consider(core);
     mu_coordination_consider(core);
     mu_arming_refresh_lease(core);
     mu_execution_consider(core, mu_agents_find_for_node(core, core->node_id));
@@ -474,7 +477,12 @@ mu_core_is_idle(const struct mu_core *core)
 bool
 mu_core_is_planning_suspended(const struct mu_core *core)
 {
-    return core->coordination.is_suspended;
+    const struct mu_state_node *coordinator =
+        mu_state_find_node(&core->state, mu_view_coordinator(core));
+
+    return core->coordination.is_suspended ||
+           mu_crash_loop_get_suspension(core) != MU_SUSPENSION_NONE ||
+           (coordinator && mu_state_get_attribute(coordinator, MU_SUSPENSION_ATTRIBUTE));
 }
 
 bool
@@ -491,8 +499,14 @@ const struct mu_snapshot *
 mu_core_make_snapshot(const struct mu_core *core, struct mu_arena *arena,
                       int64_t wall_ms)
 {
-    return mu_state_make_snapshot(&core->state, mu_view_coordinator(core),
-                                  wall_ms, arena);
+    const struct mu_snapshot *shared =
+        mu_state_make_snapshot(&core->state, mu_view_coordinator(core), wall_ms, arena);
+    struct mu_snapshot *snapshot = shared ? mu_arena_copy(arena, shared, sizeof(*shared)) : NULL;
+
+    if (snapshot) {
+        snapshot->suspension = mu_crash_loop_get_suspension(core);
+    }
+    return snapshot;
 }
 
 struct mu_effect *
@@ -603,6 +617,7 @@ mu_core_settle_outcomes(struct mu_core *core, struct mu_apply *apply)
     }
     if (apply->has_full_cleanup) {
         mu_view_clear_splits(core);
+        mu_crash_loop_request_retry(core);
     }
     if (apply->has_forced_start) {
         mu_force_on_applied(core, apply);

@@ -13,6 +13,7 @@
 #include "node/arming.h"
 #include "node/coordination.h"
 #include "node/core.h"
+#include "node/crash_loop.h"
 #include "node/execution.h"
 #include "node/fallback.h"
 #include "node/force.h"
@@ -85,6 +86,7 @@ struct mu_core {
     struct mu_core_outside_checks outside_checks;
     struct mu_core_links links;
     struct mu_core_coordination coordination;
+    struct mu_core_crash_loop crash_loop;
     struct mu_core_jobs jobs;
     struct mu_core_rename rename;
     struct mu_core_expiry expiry;

@@ -174,6 +174,9 @@ intentions_find(struct endings *endings, const struct mu_overrides *overrides)
                 mu_core_make_snapshot(core, &core->scratch, core->wall_ms);
             plan = mu_sched_plan(&core->scratch, snapshot, MU_SCHED_AHEAD);
         }
+        if (plan->suspension) {
+            return;
+        }
         progress = mu_intent_evaluate(&core->scratch, one, snapshot, plan, is_idle);
         if (progress == MU_INTENT_COMPLETE) {
             end_add(endings, one,

@@ -12,6 +12,7 @@
 #include "replica/former_agent.h"
 #include "replica/remotes.h"
 #include "replica/safety.h"
+#include "sched/plan_limit.h"
 #include "sched/sched.h"
 #include "wire/delta.h"
 
@@ -185,7 +186,10 @@ former_config_plan_probes(struct origin *origin, const struct mu_state *state)
     }
     snapshot = mu_state_make_snapshot(&fresh, 0, state->wall_ms, &origin->arena);
     origin->status = snapshot->status;
-    origin->probes = mu_sched_plan(&origin->arena, snapshot, 0);
+    /* A member of release 0.4 has no limit but its memory, and must get the same result. */
+    origin->probes = mu_sched_plan(
+        &origin->arena, snapshot,
+        mu_plan_limit_estimate(&origin->arena, snapshot).exceeds_memory ? 0 : MU_SCHED_UNLIMITED);
 }
 
 /* Returns whether the configuration forbade a probe of 'resource' on 'node'. Without any probes
@@ -218,7 +222,7 @@ is_discovery_disabled(struct origin *origin, const struct mu_state *state,
             return false;
         }
     }
-    return true;
+    return !origin->probes->suspension;
 }
 
 /* Records 'removed' as active on 'node', unless it cannot have run there. 'last' is

@@ -83,7 +83,8 @@ is_down(const struct mu_status_context *context, struct mu_history_index *histor
         is_placed =
             is_placed || (one->after && one->after->role > MU_ROLE_STOPPED && !one->is_blocked);
     }
-    return context->is_idle || awaits_check || is_paused || is_fencing_stuck(context->state) ||
+    return context->is_idle || context->plan->suspension || awaits_check || is_paused ||
+           is_fencing_stuck(context->state) ||
            (!is_placed && mu_history_index_find(histories, copies[0]->resource).has_failed);
 }
 

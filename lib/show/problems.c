@@ -996,11 +996,45 @@ add_update(struct report *report)
     }
 }
 
+/* It names no object, so that no role hides it. */
+static struct mu_diagnostic
+suspension_describe(const struct mu_status_context *sight)
+{
+    const bool is_local =
+        sight->snapshot->suspension != MU_SUSPENSION_NONE && sight->node_id != sight->coordinator;
+
+    return (struct mu_diagnostic){
+        .code = MU_CODE_PLANNING,
+        .object = "cluster",
+        .message = is_local ? "planning is suspended on this node; the status on the coordinator "
+                              "shows whether resources are still recovered"
+                            : "planning is suspended: resources keep running, but none is "
+                              "started, stopped or recovered, and no lost node is fenced",
+        .detail = "undo the cause with \"muster rollback\" or \"muster configure delete\"; see "
+                  "muster-recovery(7)"};
+}
+
+static void
+add_suspension(struct report *report)
+{
+    const struct mu_diagnostic effect = suspension_describe(report->sight);
+    struct mu_diagnostic cause = *report->sight->plan->suspension;
+
+    cause.detail = cause.remedies.advice;
+    cause.remedies.advice = NULL;
+    add(report, &effect);
+    add(report, &cause);
+}
+
 static void
 problems_collect(struct report *report)
 {
     const struct mu_status_context *sight = report->sight;
+    const bool is_suspended = sight->snapshot && sight->plan->suspension;
 
+    if (is_suspended) {
+        add_suspension(report);
+    }
     add_pause(report);
     add_cluster(report);
     mu_diagnostic_set_default_code(&report->problems, MU_CODE_DAEMON);
@@ -1020,6 +1054,9 @@ problems_collect(struct report *report)
     }
     if (sight->snapshot) {
         add_all(report, mu_failures_list(sight, report->tree, report->arena));
+        mu_diagnostic_set_default_code(&report->problems, MU_CODE_RESOURCE);
+    }
+    if (sight->snapshot && !is_suspended) {
         add_unplaced(report);
         add_vacant(report);
         add_all(report, mu_show_replication_problems(sight->snapshot, sight->plan, report->arena));
@@ -1133,7 +1170,7 @@ stand_hazards(const struct report *report, const struct mu_alert_down *devices,
     const struct mu_diagnostics replicas =
         mu_show_replication_hazards(report->sight->snapshot, report->sight->plan, report->arena);
     struct mu_diagnostic *hazards = mu_arena_new(report->arena, struct mu_diagnostic,
-                                                 list.count + replicas.count + devices_count + 2);
+                                                 list.count + replicas.count + devices_count + 3);
     const struct mu_update *update = &report->sight->state->jobs.update;
 
     for (uint32_t i = 0; i < list.count; i++) {
@@ -1156,6 +1193,9 @@ stand_hazards(const struct report *report, const struct mu_alert_down *devices,
         hazards[stand->hazards_count++] = replicas.items[i];
     }
     stand->hazards = hazards;
+    if (report->sight->plan->suspension) {
+        hazards[stand->hazards_count++] = suspension_describe(report->sight);
+    }
     if (mu_update_needs_user(update)) {
         hazards[stand->hazards_count++] = mu_show_update_problem(update, report->arena);
     }

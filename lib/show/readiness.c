@@ -52,7 +52,8 @@ static const enum area code_areas[MU_CODES_COUNT] = {
     [MU_CODE_DAEMON] = NODES,     [MU_CODE_NODE] = NODES,
     [MU_CODE_QUORUM] = QUORUM,    [MU_CODE_SPLIT_BRAIN] = QUORUM,
     [MU_CODE_FENCING] = FENCING,  [MU_CODE_SELF_FENCING] = SELF_FENCING,
-    [MU_CODE_UPDATE] = PROCEDURE, [MU_CODE_PROCEDURE] = PROCEDURE};
+    [MU_CODE_UPDATE] = PROCEDURE, [MU_CODE_PROCEDURE] = PROCEDURE,
+    [MU_CODE_PLANNING] = NODES};
 
 static bool
 is_positive(const json_t *object, const char *name)

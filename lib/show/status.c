@@ -551,6 +551,10 @@ resources_build(const struct build *build)
     const struct mu_tree *tree = &build->tree;
     json_t *resources = json_array();
 
+    /* Groups and clones would look stopped if the scheduler has omitted the resources. */
+    if (tree->instances_count == 0 && build->sight->snapshot && build->sight->plan->suspension) {
+        return resources;
+    }
     for (size_t i = 0;
          i < tree->rows.count && tree->rows.items[i]->index != MU_CONFIG_NONE; i++) {
         const struct mu_tree_item *const *row =
@@ -676,6 +680,15 @@ held_mark_unknown(const struct mu_tree *tree)
     }
 }
 
+/* Without a plan nothing is probed, so a resource can run although no history shows it. */
+static void
+unprobed_mark_unknown(const struct mu_tree *tree)
+{
+    for (uint32_t i = 0; i < tree->instances_count; i++) {
+        tree->instances[i]->is_unknown |= tree->instances[i]->nodes_count == 0;
+    }
+}
+
 json_t *
 mu_show_status(const struct mu_status_context *sight, struct mu_arena *scratch)
 {
@@ -712,6 +725,9 @@ mu_show_status(const struct mu_status_context *sight, struct mu_arena *scratch)
     problems = mu_show_problems(sight, &build.tree, &is_degraded, scratch);
     build.down = mu_health_list_down_resources(sight, &build.tree, scratch);
     held_mark_unknown(&build.tree);
+    if (sight->snapshot && sight->plan->suspension) {
+        unprobed_mark_unknown(&build.tree);
+    }
     return json_pack("{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o*}", "now",
                      mu_show_time(sight->wall_ms), "health",
                      health_of(&build, is_degraded), "down", build.down, "cluster",

@@ -1113,6 +1113,9 @@ trial_run(struct mu_arena *arena, const struct mu_audit *audit,
         services_compare(&trial);
     }
     losses_seal(&trial);
+    if (count > 0 && trial.plan && trial.plan->suspension) {
+        outcome->cause = "planning is suspended";
+    }
     if (count > 0 && !outcome->cause && outcome->level == MU_AUDIT_LOST) {
         outcome->cause = mu_text_make(
             arena, "%s is not recovered if %s %s", outcome->losses[0].part,

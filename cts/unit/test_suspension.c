@@ -1,0 +1,271 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The limits of patterns and plans, and the suspension of planning. */
+
+#include <check.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/array.h"
+#include "base/text.h"
+#include "cts/unit/lone_core.h"
+#include "cts/unit/stage.h"
+#include "daemon/store/crash_file.h"
+#include "model/pattern.h"
+#include "replica/state.h"
+#include "sched/plan_limit.h"
+#include "sched/suspension.h"
+
+#define PRIMITIVE(id) "<primitive id='" id "' class='ocf' provider='x' type='y'/>"
+#define PAIR(name, value) "<nvpair id='" name "' name='" name "' value='" value "'/>"
+#define CLONE(count) \
+    "<clone id='web'><meta_attributes id='m'>" PAIR("clone-max", count) \
+        PAIR("clone-node-max", count) PAIR("globally-unique", "true") \
+            PAIR("notify", "true") "</meta_attributes><group id='g'>" PRIMITIVE("frontend-cache") \
+                PRIMITIVE("frontend-proxy") "</group></clone>"
+#define COSTLY "w++++++++++++++++++++++++"
+
+static struct mu_lone_core lone;
+
+static void
+teardown(void)
+{
+    mu_lone_core_done(&lone);
+    lone = (struct mu_lone_core){0};
+}
+
+static void
+configure(const char *resources, const char *sections)
+{
+    const char *xml = mu_text_make(
+        &lone.arena,
+        "<configuration><crm_config><cluster_property_set id='o'>%s</cluster_property_set>"
+        "</crm_config><resources>%s%s</resources>%s</configuration>",
+        PAIR("stonith-enabled", "false") PAIR("node-health-strategy", "migrate-on-red"),
+        PRIMITIVE("db"), resources, sections);
+
+    mu_lone_core_submit(&lone, (struct mu_request){.type = MU_REQUEST_CONFIG,
+                                                   .xml = {(const void *)xml, strlen(xml)}});
+}
+
+static void
+start(uint32_t crashes_count)
+{
+    mu_lone_core_start(&lone, (struct mu_crash_record){.count = crashes_count});
+    configure("", "");
+}
+
+/* As a command or another member makes it. */
+static struct mu_snapshot *
+snapshot_make(void)
+{
+    return mu_arena_copy(&lone.arena,
+                         mu_state_make_snapshot(mu_core_get_state(lone.core), 1, 0, &lone.arena),
+                         sizeof(struct mu_snapshot));
+}
+
+START_TEST(test_patterns)
+{
+    static const char *const cheap[] = {
+        "^(web|db)-[0-9]+$",
+        "^[a-z]{1,255}$",
+        "^([a-z]+-)+([0-9]+)?$",
+        "!.*",
+        "(.*)*",
+        "w+++",
+        "[]++++++++++++++++++++]",
+        "[[:alpha:]++++++++++++++++++++]",
+        "(^|-)db($|-)",
+        "\\ba\\b|\\bb\\b|\\bc\\b|\\bd\\b|\\be\\b|\\bf\\b|\\bg\\b|\\bh\\b",
+        "(",
+        "[",
+        "\\"};
+    static const char *const costly[] = {COSTLY,
+                                         "((((((((((((((w+)+)+)+)+)+)+)+)+)+)+)+)+)+)+",
+                                         "^(a?|b?){40}",
+                                         "(\\b){40}",
+                                         "(a*){1,}{1,}{1,}{1,}{1,}{1,}{1,}{1,}",
+                                         "(^|$)*",
+                                         "[{](a*)\\1}",
+                                         "(w+++++++++++++++++){0}"};
+
+    for (size_t i = 0; i < MU_COUNT(cheap); i++) {
+        ck_assert_msg(!mu_pattern_is_too_complex(cheap[i]), "%s", cheap[i]);
+    }
+    for (size_t i = 0; i < MU_COUNT(costly); i++) {
+        ck_assert_msg(mu_pattern_is_too_complex(costly[i]), "%s", costly[i]);
+        ck_assert(!mu_config_pattern_fits(costly[i], "w"));
+    }
+}
+END_TEST
+
+static const char *const oversized[][2] = {
+    {CLONE("1024"), ""},
+    {CLONE("480"), ""}, /* Only the plan shows its size. */
+    {"", "<constraints><rsc_location id='web' rsc-pattern='" COSTLY "' node='n1' score='1'/>"
+         "</constraints>"},
+    {"<primitive id='power' class='stonith' type='y'/>",
+     "<fencing-topology><fencing-level id='web' index='1' devices='power' target-pattern='" COSTLY
+     "'/></fencing-topology>"},
+};
+
+START_TEST(test_a_stored_excess_suspends_planning_until_it_is_removed)
+{
+    const struct mu_diagnostic *cause;
+
+    start(0);
+    configure(oversized[_i][0], oversized[_i][1]);
+    ck_assert(mu_core_is_planning_suspended(lone.core));
+    ck_assert(!mu_core_is_idle(lone.core));
+    ck_assert_int_gt(mu_core_deadline(lone.core).ms, lone.now.ms);
+    cause = mu_sched_plan(&lone.arena, snapshot_make(), 0)->suspension;
+    ck_assert(cause && mu_text_equal(cause->object, "web"));
+    ck_assert_uint_eq(lone.starts_count, 1);
+    ck_assert_uint_eq(lone.stops_count, 0);
+    configure(PRIMITIVE("new"), "");
+    ck_assert(!mu_core_is_planning_suspended(lone.core));
+    ck_assert(mu_core_is_idle(lone.core));
+    ck_assert_uint_eq(lone.starts_count, 2);
+}
+END_TEST
+
+START_TEST(test_a_smaller_excess_has_a_smaller_estimate)
+{
+    struct mu_plan_estimate before;
+    struct mu_plan_estimate after;
+
+    start(0);
+    configure(CLONE("1024"), "");
+    before = mu_plan_limit_estimate(&lone.arena, snapshot_make());
+    configure(CLONE("1000"), "");
+    after = mu_plan_limit_estimate(&lone.arena, snapshot_make());
+    ck_assert(before.excess && after.excess && after.size < before.size);
+}
+END_TEST
+
+START_TEST(test_only_the_status_makes_a_large_cluster_exceed_the_limit)
+{
+    static const struct mu_pair red = {"#health-disk", "red"};
+    struct mu_status status = {.nodes_count = MU_NODES_COUNT_MAX};
+    struct mu_text_buffer resources;
+    struct mu_snapshot *snapshot;
+
+    start(3);
+    mu_text_buffer_init(&resources, &lone.arena);
+    for (unsigned i = 0; i < 5000; i++) {
+        mu_text_buffer_add(&resources, PRIMITIVE("r%u"), i);
+    }
+    configure(resources.data, "");
+    status.nodes = mu_arena_new(&lone.arena, struct mu_status_node, status.nodes_count);
+    for (uint32_t i = 0; i < status.nodes_count; i++) {
+        status.nodes[i] =
+            (struct mu_status_node){.is_remote = i >= MU_MEMBERS_COUNT_MAX, .attributes = &red};
+    }
+    snapshot = snapshot_make();
+    snapshot->status = &status;
+    ck_assert(!mu_plan_limit_estimate(&lone.arena, snapshot).excess);
+    for (uint32_t i = 0; i < 100; i++) {
+        status.nodes[i].attributes_count = 1;
+    }
+    ck_assert(mu_suspension_find_cause(&lone.arena, snapshot));
+}
+END_TEST
+
+START_TEST(test_a_crash_loop_ends_by_change_cleanup_or_time)
+{
+    start(3);
+    mu_lone_core_advance(&lone, 300);
+    ck_assert_uint_eq(lone.starts_count, 0);
+    ck_assert(mu_sched_plan(&lone.arena, snapshot_make(), 0)->suspension);
+    if (_i == 0) {
+        configure("", "<constraints/>");
+    } else if (_i == 1) {
+        mu_lone_core_submit(&lone, (struct mu_request){.type = MU_REQUEST_CLEANUP});
+    } else {
+        mu_lone_core_advance(&lone, 300);
+    }
+    ck_assert_uint_eq(lone.starts_count, 1);
+    ck_assert_uint_eq(mu_crash_loop_get_record(lone.core).count, 2);
+    mu_lone_core_advance(&lone, 120);
+    ck_assert_uint_eq(mu_crash_loop_get_record(lone.core).count, 0);
+}
+END_TEST
+
+START_TEST(test_a_further_crash_omits_the_resources_and_a_retry_waits)
+{
+    start(4);
+    configure("", "<constraints/>");
+    ck_assert_uint_eq(mu_sched_plan(&lone.arena, snapshot_make(), 0)->before_count, 0);
+    ck_assert_uint_eq(lone.starts_count, 0);
+    mu_lone_core_advance(&lone, 15);
+    ck_assert_uint_eq(lone.starts_count, 1);
+}
+END_TEST
+
+static const struct {
+    int signal; /* 0: it hangs. */
+    bool is_computing;
+    bool is_worker;
+    unsigned count;
+} deaths[] = {
+    {SIGKILL, false, false, 0}, {SIGKILL, true, false, 1}, {SIGABRT, false, false, 1},
+    {SIGABRT, true, true, 0},   {0, true, false, 1},
+};
+
+START_TEST(test_which_deaths_count)
+{
+    struct mu_stage stage;
+    int status;
+
+    mu_stage_open(&stage, "suspension");
+    if (fork() == 0) {
+        (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0});
+        (void)signal(SIGABRT, SIG_DFL);
+        mu_crash_file_open(stage.folder);
+        mu_crash_file_set_timeout(1);
+        if (deaths[_i].is_worker && fork() != 0) {
+            (void)wait(NULL);
+            (void)raise(SIGKILL);
+        }
+        if (deaths[_i].is_computing) {
+            mu_crash_file_enter();
+        }
+        for (;;) {
+            (void)raise(deaths[_i].signal);
+        }
+    }
+    ck_assert(wait(&status) > 0 && WIFSIGNALED(status));
+    mu_crash_file_open(stage.folder);
+    ck_assert_uint_eq(mu_crash_file_read().count, deaths[_i].count);
+    mu_crash_file_close();
+    mu_stage_close(&stage);
+}
+END_TEST
+
+int
+main(void)
+{
+    Suite *suite = suite_create("suspension");
+    TCase *tests = tcase_create("all");
+    SRunner *runner = srunner_create(suite);
+    int failed_count;
+
+    tcase_set_timeout(tests, 300);
+    tcase_add_checked_fixture(tests, NULL, teardown);
+    tcase_add_test(tests, test_patterns);
+    tcase_add_loop_test(tests, test_a_stored_excess_suspends_planning_until_it_is_removed, 0,
+                        MU_COUNT(oversized));
+    tcase_add_test(tests, test_a_smaller_excess_has_a_smaller_estimate);
+    tcase_add_test(tests, test_only_the_status_makes_a_large_cluster_exceed_the_limit);
+    tcase_add_loop_test(tests, test_a_crash_loop_ends_by_change_cleanup_or_time, 0, 3);
+    tcase_add_test(tests, test_a_further_crash_omits_the_resources_and_a_retry_waits);
+    tcase_add_loop_test(tests, test_which_deaths_count, 0, MU_COUNT(deaths));
+    suite_add_tcase(suite, tests);
+    srunner_set_fork_status(runner, CK_FORK);
+    srunner_run_all(runner, CK_ENV);
+    failed_count = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed_count == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "node/crash_loop.h"
+
+#include "base/text.h"
+#include "node/core_private.h"
+#include "sched/suspension.h"
+
+enum {
+    CRASHES_MAX = 3,
+    STABLE_MS = 2 * 60 * 1000, /* A daemon that plans for this long is in no crash loop. */
+    RETRY_MS = 10 * 60 * 1000, /* The cause can be in the status, which changes by itself. */
+    RETRY_MS_MIN = 15000,      /* systemd allows ten starts in a minute. */
+    RESEND_MS = 2000,
+};
+
+enum mu_suspension
+mu_crash_loop_get_suspension(const struct mu_core *core)
+{
+    const uint32_t count = core->crash_loop.record.count;
+
+    if (count < CRASHES_MAX) {
+        return MU_SUSPENSION_NONE;
+    }
+    return count == CRASHES_MAX ? MU_SUSPENSION_ACTIONS : MU_SUSPENSION_RESOURCES;
+}
+
+struct mu_crash_record
+mu_crash_loop_get_record(const struct mu_core *core)
+{
+    return core->crash_loop.record;
+}
+
+void
+mu_crash_loop_boot(struct mu_core *core, const struct mu_event_boot *event)
+{
+    core->crash_loop = (struct mu_core_crash_loop){
+        .record = {event->crashed_config, event->crashes_count}, .since = core->now};
+    if (event->crashes_count >= CRASHES_MAX) {
+        mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_PLAN,
+                      "musterd has failed repeatedly, and starts without planning; see "
+                      "\"muster status\"");
+    }
+}
+
+void
+mu_crash_loop_request_retry(struct mu_core *core)
+{
+    core->crash_loop.is_retry_requested = core->crash_loop.record.count >= CRASHES_MAX;
+}
+
+static void
+record_update(struct mu_core *core)
+{
+    struct mu_core_crash_loop *loop = &core->crash_loop;
+    const uint64_t config = core->state.config_digest.low;
+    const int64_t age_ms = core->now.ms - loop->since.ms;
+    /* A daemon that fails in its first step as a member has recorded no configuration. */
+    const bool is_changed = loop->record.config != 0 && loop->record.config != config;
+
+    loop->record.config = config;
+    if (loop->record.count < CRASHES_MAX) {
+        loop->record.count = is_changed || age_ms >= STABLE_MS ? 0 : loop->record.count;
+        return;
+    }
+    loop->is_retry_requested |= is_changed;
+    if (age_ms >= (loop->is_retry_requested ? RETRY_MS_MIN : RETRY_MS)) {
+        /* One more failure suspends planning again. */
+        *loop =
+            (struct mu_core_crash_loop){.record = {config, CRASHES_MAX - 1}, .since = core->now};
+        core->is_changed = true;
+    }
+}
+
+void
+mu_crash_loop_consider(struct mu_core *core)
+{
+    const struct mu_state_node *self =
+        core->phase == MU_CORE_ACTIVE ? mu_state_find_node(&core->state, core->node_id) : NULL;
+    struct mu_pair wanted = {.name = MU_SUSPENSION_ATTRIBUTE};
+
+    if (!self) {
+        return;
+    }
+    record_update(core);
+    wanted.value = mu_suspension_format(mu_crash_loop_get_suspension(core));
+    if (!mu_text_equal_or_null(wanted.value, mu_state_get_attribute(self, wanted.name)) &&
+        mu_instant_is_due(core->crash_loop.resend, core->now)) {
+        core->crash_loop.resend = mu_instant_after(core->now, RESEND_MS);
+        mu_outbox_send_attribute(core, self->name, &wanted);
+    }
+}
