@@ -68,7 +68,8 @@ STEPS = {
                + " ".join(f"cts/fuzz/replay_{name}" for name in FUZZERS),
     "corpora": "mkdir -p " + " ".join("{state}/corpus/" + name for name in FUZZERS)
                + ' && for file in {source}/cts/sched/*/*.scn; do cts/sched/run_sched --xml "$file"'
-                 ' >{state}/corpus/sched/"$(basename "$file")".xml || exit; done',
+                 ' >{state}/corpus/sched/"$(basename "$file")".xml || exit; done'
+                 ' && cp {state}/corpus/sched/*.scn.xml {state}/corpus/change',
 }
 
 # The first batches run in this order, so a short run omits the last rows.
