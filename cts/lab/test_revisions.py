@@ -36,8 +36,9 @@ class Revisions(LabTest):
         return logs[0]
 
     def mark(self, value):
-        """What a hook does."""
-        self.lab.run("node1", f"{PCMK}/crm_attribute", "-N", "node2", "-n", "copy", "-v", value)
+        """What an agent does."""
+        self.lab.run("node1", "env", "OCF_RESOURCE_INSTANCE=db",
+                     f"{PCMK}/crm_attribute", "-N", "node2", "-n", "copy", "-v", value)
 
     def replicate(self):
         """Saves a database whose replica is good, and then breaks the replication."""
@@ -55,6 +56,7 @@ class Revisions(LabTest):
         return revision
 
     def test_an_old_configuration_changes_only_declarations(self):
+        self.tool("node", "attribute", "node3", "delete", "standby")  # A load would store standby=off.
         revision = self.replicate()
         self.addCleanup(self.good, "node", "online", "node3")
         self.good("maintenance", "start", "resource", "a", "--for", "1h")
@@ -130,6 +132,39 @@ class Revisions(LabTest):
         self.assertIn("no longer stored", self.tool("rollback", dropped, "--yes", "--replace-all").stderr)
         self.good("rollback", "-1", "--yes")
         self.assertEqual(self.configuration(), before.replace("copy=stale", "copy=x"))
+
+    def test_rollback_undoes_the_change_of_a_script_or_fails(self):
+        self.replicate()
+        before = self.configuration()
+        self.assertIn("might be yours", self.tool("rollback", "-1", "--yes").stderr)
+        rack = (f"{PCMK}/crm_attribute", "-n", "rack", "-v", "7")
+        self.lab.run("node1", *rack)
+        self.mark("worse")
+        self.assertIn("rack=7", self.good("diff", "-1"))
+        self.good("rollback", "-1", "--yes")
+        self.assertEqual(self.configuration(), before.replace("stale", "worse"))
+        revision = self.log()[0]["revision"]
+        self.lab.run("node2", *rack)
+        self.assertEqual(self.tool("rollback", "-1", "--yes").returncode, 1)
+        self.good("rollback", revision, "--yes")
+        self.assertEqual(self.configuration(), before.replace("stale", "worse"))
+
+    def test_a_load_obeys_its_file_except_for_data_records(self):
+        self.replicate()
+        before = self.configuration()
+        for verb in "start", "stop":
+            self.good("resource", verb, "a")
+        self.lab.run("node1", f"{PCMK}/crm_attribute", "-n", "site", "-v", "north")
+        text = f"primitive a {DUMMY} meta target-role=Started\nproperty site=south"
+        self.good("--force", "apply", "--update", "--no-wait", "-", text=text)
+        self.assertRegex(self.configuration(), "(?s)Stopped.*north")
+        self.good("configure", "load", "update", "-", text=text)
+        self.assertRegex(self.configuration(), "(?s)Started.*south")
+        done = self.tool("--force", "configure", "load", "update", "-", text="node node2 attributes copy=good")
+        self.assertEqual(done.returncode, 1)
+        self.good("resource", "ban", "a", "node3")
+        self.good("--force", "configure", "load", "replace", "/tmp/old.xml")
+        self.assertEqual(self.configuration(), before)
 
     def test_a_value_of_an_unknown_writer_needs_force(self):
         self.replicate()

@@ -7,6 +7,7 @@
 
 #include "base/prng.h"
 #include "crm/crm.h"
+#include "crm/data_record.h"
 #include "crm/preserve.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
@@ -75,7 +76,7 @@ static enum mu_writer_kind
 commit(struct mu_doc *doc, enum mu_change_source source)
 {
     const enum mu_writer_kind writer = mu_writers_record(
-        &writers, mu_cib_entry_list(&arena, current), mu_cib_entry_list(&arena, doc), source);
+        &writers, mu_cib_entry_list(&arena, current), mu_cib_entry_list(&arena, doc), source, true);
 
     mu_doc_free(current);
     current = doc;
@@ -338,6 +339,92 @@ START_TEST(a_backup_restores_a_target_role)
 }
 END_TEST
 
+/* A value, its source, and whether it records the state of the clone's data. */
+static const struct {
+    const char *text;
+    enum mu_change_source source;
+    bool is_data;
+} values[] = {
+    {"node n2 attributes anything=1", MU_SOURCE_AGENT, true},
+    {"node n2 attributes pgsql-data-status=LATEST", MU_SOURCE_EXTERNAL, true},
+    {"node n2 attributes db_position=7", MU_SOURCE_EXTERNAL, true},
+    {"property sr: site_B=SFAIL", MU_SOURCE_EXTERNAL, true},
+    {FENCE("drbd-fence-by-handler-r0-dbs", "n1"), MU_SOURCE_EXTERNAL, true},
+    {FENCE("peer", "n1"), MU_SOURCE_EXTERNAL, true},
+    {"location away dbs -inf: n2", MU_SOURCE_EXTERNAL, true},
+    {"location away web -inf: n2", MU_SOURCE_EXTERNAL, false},
+    {"location home dbs 10: n1", MU_SOURCE_EXTERNAL, false},
+    {"location ping dbs rule $role=Master -inf: not_defined pingd", MU_SOURCE_BACKUP, false},
+    {"node n2 attributes rack=1", MU_SOURCE_BACKUP, false},
+    {"node n2 attributes dbus=rsync", MU_SOURCE_EXTERNAL, false},
+    {"property build-number=7", MU_SOURCE_EXTERNAL, false},
+    {"node n2 attributes standby=on", MU_SOURCE_COMMAND, false},
+    {FENCE("mine", "n1"), MU_SOURCE_FILE, false},
+};
+
+START_TEST(a_forced_replacement_protects_only_data_records)
+{
+    const char *saved = print(MU_CRM_BRIEF);
+    struct mu_doc *without = mu_doc_copy(current);
+    mu_data_record_changes changes;
+    mu_preserve_findings findings;
+
+    (void)change(values[_i].source, values[_i].text);
+    ck_assert(mu_data_record_list_changes(&arena, current, current, &writers).count == 0);
+    changes = mu_data_record_list_changes(&arena, current, without, &writers);
+    ck_assert_uint_eq(changes.count, values[_i].is_data);
+    for (size_t i = 0; i < changes.count; i++) {
+        ck_assert_str_eq(changes.items[i].clone, "dbs");
+    }
+    mu_doc_free(without);
+    options = (struct mu_preserve){.mode = MU_PRESERVE_REPLACE, .scope = MU_PRESERVE_OVERRIDES};
+    findings = apply(saved);
+    ck_assert(values[_i].is_data ==
+              (is_only(findings, MU_PRESERVE_UNKNOWN) || strcmp(print(MU_CRM_BRIEF), saved) != 0));
+}
+END_TEST
+
+START_TEST(a_load_stores_what_it_names)
+{
+    options.mode = _i ? MU_PRESERVE_REPLACE : MU_PRESERVE_UPDATE;
+    (void)change(MU_SOURCE_COMMAND, "property maintenance-mode=true\n"
+                                    "primitive a Dummy meta target-role=Started");
+    (void)change(MU_SOURCE_COMMAND, "property maintenance-mode=false\n"
+                                    "primitive a Dummy meta target-role=Stopped is-managed=false");
+    (void)change(MU_SOURCE_EXTERNAL, "property site=north");
+    (void)apply(CLUSTER "property maintenance-mode=true site=south\n"
+                        "primitive a Dummy meta target-role=Started");
+    ck_assert(has("maintenance-mode=true") && has("site=south") && has("target-role=Started"));
+    ck_assert(has("is-managed=false"));
+}
+END_TEST
+
+START_TEST(a_written_file_cannot_change_a_data_record_unnoticed)
+{
+    options.mode = MU_PRESERVE_UPDATE;
+    (void)change(MU_SOURCE_AGENT, "property holder=n1");
+    ck_assert(is_only(apply(CLUSTER "property holder=n2"), MU_PRESERVE_KEPT_AGENT));
+    ck_assert(
+        is_only(apply_as(CLUSTER "property holder=n2", MU_PRESERVE_WRITTEN), MU_PRESERVE_CONFLICT));
+    ck_assert(has("holder=n1"));
+    (void)change(MU_SOURCE_EXTERNAL, "property holder=n3");
+    ck_assert(
+        is_only(apply_as(CLUSTER "property holder=n2", MU_PRESERVE_WRITTEN), MU_PRESERVE_UNKNOWN));
+}
+END_TEST
+
+START_TEST(a_script_counts_as_an_agent_beside_release_0_4)
+{
+    struct mu_doc *after = text_apply("property site=north", MU_CRM_UPDATE);
+
+    (void)mu_writers_record(&writers, mu_cib_entry_list(&arena, current),
+                            mu_cib_entry_list(&arena, after), MU_SOURCE_EXTERNAL, _i);
+    ck_assert_int_eq(mu_preserve_classify_author(&arena, current, after, &writers),
+                     _i ? MU_PRESERVE_BY_SCRIPT : MU_PRESERVE_BY_AGENT);
+    mu_doc_free(after);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -361,6 +448,10 @@ main(void)
     tcase_add_test(cases, a_rollback_keeps_the_kind_of_writer);
     tcase_add_test(cases, the_rows_of_deleted_entries_are_limited);
     tcase_add_test(cases, a_backup_restores_a_target_role);
+    tcase_add_loop_test(cases, a_forced_replacement_protects_only_data_records, 0, COUNT(values));
+    tcase_add_loop_test(cases, a_load_stores_what_it_names, 0, 2);
+    tcase_add_test(cases, a_written_file_cannot_change_a_data_record_unnoticed);
+    tcase_add_loop_test(cases, a_script_counts_as_an_agent_beside_release_0_4, 0, 2);
     suite_add_tcase(suite, cases);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "crm/crm.h"
+#include "crm/data_record.h"
 #include "crm/graft.h"
 #include "doc/doc_query.h"
 #include "model/names.h"
@@ -23,7 +24,8 @@ struct merge {
     const struct mu_cib_entries *base; /* Or null. */
     enum mu_preserve_scope scope;
     struct mu_writers writers;
-    struct mu_map rows; /* See mu_writers_index(). */
+    struct mu_map rows;           /* See mu_writers_index(). */
+    mu_data_record_clones clones; /* Those of both configurations. */
     bool had_promotable;
     bool has_promotable;
     MU_VEC(const char *) renamed; /* Primitives that leave a promotable clone which stays. */
@@ -31,23 +33,6 @@ struct merge {
     struct mu_map kept_keys;
     mu_preserve_findings findings;
 };
-
-static const char *
-entry_describe(struct mu_arena *arena, const struct mu_cib_entry *entry)
-{
-    const bool is_node = mu_doc_is(entry->holder, "node");
-    const char *holder = mu_doc_get(entry->holder, is_node ? "uname" : "id");
-
-    if (!holder) {
-        return mu_text_make(arena, "%s \"%s\"",
-                            mu_doc_is(entry->holder, "constraints")  ? "constraint"
-                            : mu_doc_is(entry->holder, "crm_config") ? "property"
-                                                                     : "resource default",
-                            entry->name);
-    }
-    return mu_text_make(arena, "attribute \"%s\" of %s \"%s\"", entry->name,
-                        is_node ? "node" : "resource", holder);
-}
 
 static const char *
 value_describe(struct mu_arena *arena, const struct mu_cib_entry *entry, const char *fallback)
@@ -65,28 +50,24 @@ finding_add(struct merge *merge, enum mu_preserve_outcome outcome, const struct 
 {
     *mu_vec_add(merge->arena, &merge->findings) = (struct mu_preserve_finding){
         .outcome = outcome,
-        .entry = entry_describe(merge->arena, one->entry),
+        .entry = mu_data_record_describe(merge->arena, one->entry),
         .current = value_describe(merge->arena, one->current, "present"),
         .proposed = value_describe(merge->arena, one->proposed,
                                    one->current ? "another version" : "present")};
 }
 
 static bool
-contains_promotable(const struct mu_doc_element *top)
+is_data_record(const struct merge *merge, const struct versions *one,
+               const struct mu_writers_row *row)
 {
-    MU_DOC_FOREACH_IN_TREE(one, top)
-    {
-        const char *value = mu_doc_get(one, "value");
-        bool is_on = false;
+    return mu_data_record_matches(&merge->clones, one->current ? one->current : one->proposed, row);
+}
 
-        if (mu_doc_is(one, "master") || mu_doc_get(one, "promoted-max") ||
-            mu_doc_get(one, "masters") ||
-            (value && mu_text_equal_or_null(mu_doc_get(one, "name"), "promotable") &&
-             mu_text_parse_bool(value, &is_on) == 0 && is_on)) {
-            return true;
-        }
-    }
-    return false;
+static bool
+is_named_by_load(const struct merge *merge, const struct versions *one)
+{
+    return one->proposed &&
+           (merge->input->mode == MU_PRESERVE_UPDATE || merge->input->mode == MU_PRESERVE_REPLACE);
 }
 
 static bool
@@ -101,7 +82,7 @@ may_affect_promotion(const struct merge *merge, const struct mu_cib_entry *entry
     while (resource && mu_cib_entry_is_resource(mu_doc_parent(resource))) {
         resource = mu_doc_parent(resource);
     }
-    return !resource || contains_promotable(resource);
+    return !resource || mu_data_record_has_promotable(resource);
 }
 
 /* Returns a resource of 'own' that its entry 'entry' needs and 'other' lacks, or null. */
@@ -164,7 +145,7 @@ renamed_primitives_find(struct merge *merge)
 
         if (mu_doc_is(one, "primitive") && mu_doc_get(one, "id") &&
             !mu_cib_entry_find_holder(merge->proposed, one) &&
-            contains_promotable(mu_cib_entry_find_holder(merge->proposed, parent))) {
+            mu_data_record_has_promotable(mu_cib_entry_find_holder(merge->proposed, parent))) {
             *mu_vec_add(merge->arena, &merge->renamed) = mu_doc_get(one, "id");
         }
     }
@@ -205,16 +186,17 @@ lost_protection_report(struct merge *merge, const struct versions *one,
     const struct mu_doc_element *subject = entry_resource_find(merge, entry);
 
     if (entry->kind == MU_CIB_ENTRY_RECORD) {
-        if ((merge->scope < MU_PRESERVE_NAMED || row->writer == MU_WRITER_AGENT ||
+        if ((merge->scope < MU_PRESERVE_NAMED || row->writer != MU_WRITER_UNKNOWN ||
              mu_cib_entry_has_agent_name(entry)) &&
-            is_agent_record_lost(merge, one)) {
+            is_data_record(merge, one, row) && is_agent_record_lost(merge, one)) {
             finding_add(merge, MU_PRESERVE_ORPHANED, one);
         }
     } else if (entry->is_active && merge->scope < MU_PRESERVE_OVERRIDES &&
                group_loses_member(merge, subject)) {
         /* A group is stopped in order to be renamed. A ban can be that of a stale replica. */
-        const bool is_dangerous = entry->kind == MU_CIB_ENTRY_OVERRIDE &&
-                                  (subject == entry->holder || contains_promotable(subject));
+        const bool is_dangerous =
+            entry->kind == MU_CIB_ENTRY_OVERRIDE &&
+            (subject == entry->holder || mu_data_record_has_promotable(subject));
 
         finding_add(merge, is_dangerous ? MU_PRESERVE_ORPHANED : MU_PRESERVE_ENDED, one);
     }
@@ -269,12 +251,20 @@ should_keep_override(struct merge *merge, const struct versions *one,
 
     if (merge->scope >= (is_role ? MU_PRESERVE_TARGET_ROLES : MU_PRESERVE_OVERRIDES) ||
         (merge->scope == MU_PRESERVE_EDITED && !is_on)) {
-        if (merge->input->scope == MU_PRESERVE_EDITED && (is_on || wants_on)) {
+        if ((merge->input->scope == MU_PRESERVE_EDITED ||
+             merge->input->mode == MU_PRESERVE_REPLACE) &&
+            (is_on || wants_on)) {
             finding_add(merge, MU_PRESERVE_CHANGED, one);
         }
         return false;
     }
     if (one->proposed && is_new_declaration(merge, one->proposed, row)) {
+        return false;
+    }
+    if (is_named_by_load(merge, one)) {
+        if (is_on || wants_on) {
+            finding_add(merge, MU_PRESERVE_CHANGED, one);
+        }
         return false;
     }
     if (!is_on && !one->proposed) {
@@ -287,17 +277,64 @@ should_keep_override(struct merge *merge, const struct versions *one,
 }
 
 static bool
-should_keep_unknown_writer_entry(struct merge *merge, const struct versions *one, bool is_new)
+should_keep_unknown_writer_entry(struct merge *merge, const struct versions *one,
+                                 const struct mu_writers_row *row, bool is_new)
 {
     if (!may_affect_promotion(merge, one->current) && !may_affect_promotion(merge, one->proposed)) {
         return false;
     }
-    if (!merge->input->keeps_unknown) {
+    if (merge->input->keeps_unknown) {
+        if (!one->current) {
+            finding_add(merge, MU_PRESERVE_OMITTED, one);
+        }
+    } else if (is_data_record(merge, one, row)) {
         finding_add(merge, is_new ? MU_PRESERVE_IMPORTED : MU_PRESERVE_UNKNOWN, one);
-    } else if (!one->current) {
-        finding_add(merge, MU_PRESERVE_OMITTED, one);
+    } else if (one->entry->kind == MU_CIB_ENTRY_RECORD) {
+        finding_add(merge, MU_PRESERVE_OBEYED, one);
     }
     return merge->input->keeps_unknown;
+}
+
+/* Returns true if the command changes the value of a script that is no data record. */
+static bool
+overrules_script(const struct merge *merge, const struct versions *one)
+{
+    const bool may_be_hook = may_affect_promotion(merge, one->entry);
+
+    switch (merge->input->mode) {
+    case MU_PRESERVE_APPLY:
+        return one->proposed && !may_be_hook;
+    case MU_PRESERVE_UPDATE:
+        return one->proposed;
+    case MU_PRESERVE_REPLACE:
+        return one->proposed || !may_be_hook || merge->scope >= MU_PRESERVE_OVERRIDES;
+    case MU_PRESERVE_ROLLBACK:
+        return !may_be_hook;
+    case MU_PRESERVE_EDIT:
+        break;
+    }
+    return true;
+}
+
+/* Decides about the value of an agent or a script. A saved file contains such values by accident,
+ * but a written file requests them, so its load must store them or fail. */
+static bool
+should_keep_program_value(struct merge *merge, const struct versions *one,
+                          const struct mu_writers_row *row)
+{
+    const bool is_data = is_data_record(merge, one, row);
+    const bool is_requested = is_named_by_load(merge, one) && !merge->input->keeps_unknown &&
+                              merge->input->origin == MU_PRESERVE_WRITTEN;
+
+    if (row->writer != MU_WRITER_AGENT &&
+        (is_requested || (!is_data && overrules_script(merge, one)))) {
+        return should_keep_unknown_writer_entry(merge, one, row, false);
+    }
+    if (is_requested && !is_data) {
+        return false;
+    }
+    finding_add(merge, is_requested ? MU_PRESERVE_CONFLICT : MU_PRESERVE_KEPT_AGENT, one);
+    return true;
 }
 
 /* A rebuilt cluster has no writers, and a backup names none. */
@@ -324,9 +361,10 @@ should_keep_entry(struct merge *merge, const struct versions *one, const struct 
         return false;
     }
     if (!one->current && row->writer != MU_WRITER_AGENT &&
+        !(row->writer == MU_WRITER_OVERRIDE && is_data_record(merge, one, row)) &&
         find_missing_resource(one->proposed, merge->proposed, merge->current)) {
         return !is_named && may_be_saved_agent_record(merge, one->entry) &&
-               should_keep_unknown_writer_entry(merge, one, true);
+               should_keep_unknown_writer_entry(merge, one, row, true);
     }
     if (mu_cib_entry_is_equal(one->current, one->proposed) ||
         (merge->base && mu_cib_entry_is_equal(base, one->proposed))) {
@@ -335,16 +373,15 @@ should_keep_entry(struct merge *merge, const struct versions *one, const struct 
     if (is_named) {
         return false;
     }
-    if (row->writer == MU_WRITER_OVERRIDE) {
+    if (row->writer == MU_WRITER_OVERRIDE && mu_cib_entry_is_override(one->entry)) {
         return should_keep_override(merge, one, row);
     }
     if (row->writer == MU_WRITER_UNKNOWN) {
-        return should_keep_unknown_writer_entry(merge, one,
+        return should_keep_unknown_writer_entry(merge, one, row,
                                                 !one->current && !merge->had_promotable &&
                                                     !mu_map_find(&merge->rows, row->key));
     }
-    finding_add(merge, MU_PRESERVE_KEPT_AGENT, one);
-    return true;
+    return should_keep_program_value(merge, one, row);
 }
 
 static void
@@ -439,6 +476,46 @@ mu_preserve_rollback_scope(size_t declarations, size_t overrides)
                                                             : MU_PRESERVE_OVERRIDES;
 }
 
+static enum mu_preserve_author
+entry_classify_author(const mu_data_record_clones *clones, const struct mu_cib_entry *entry,
+                      const struct mu_writers_row *row)
+{
+    if (entry->kind != MU_CIB_ENTRY_RECORD || mu_cib_entry_has_agent_name(entry) ||
+        row->writer == MU_WRITER_AGENT || (row->writer == MU_WRITER_UNKNOWN && row->was_by_agent)) {
+        return MU_PRESERVE_BY_AGENT;
+    }
+    return mu_data_record_matches(clones, entry, row) ? MU_PRESERVE_BY_SCRIPT_OR_HOOK
+                                                      : MU_PRESERVE_BY_SCRIPT;
+}
+
+enum mu_preserve_author
+mu_preserve_classify_author(struct mu_arena *arena, const struct mu_doc *before,
+                            const struct mu_doc *after, const struct mu_writers *writers)
+{
+    const struct mu_cib_entries *sides[] = {mu_cib_entry_list(arena, before),
+                                            mu_cib_entry_list(arena, after)};
+    const struct mu_writers_row unknown = {.writer = MU_WRITER_UNKNOWN};
+    const struct mu_map rows = mu_writers_index(arena, writers);
+    enum mu_preserve_author author = MU_PRESERVE_BY_AGENT;
+    mu_data_record_clones clones = {0};
+
+    mu_data_record_add_clones(sides[1], &clones);
+    for (size_t side = 0; side < 2; side++) {
+        for (size_t i = 0; i < sides[side]->list.count; i++) {
+            const struct mu_cib_entry *entry = sides[side]->list.items[i];
+            const uint32_t position = mu_map_find(&rows, entry->key);
+            const enum mu_preserve_author one = entry_classify_author(
+                &clones, entry, position > 0 ? &writers->rows[position - 1] : &unknown);
+
+            if (one > author &&
+                !mu_cib_entry_is_equal(entry, mu_cib_entry_find(sides[1 - side], entry->key))) {
+                author = one;
+            }
+        }
+    }
+    return author;
+}
+
 static void
 override_keys_add(struct mu_map *keys, const struct mu_cib_entries *entries)
 {
@@ -481,8 +558,10 @@ mu_preserve_merge_into_proposal(struct mu_arena *arena, const struct mu_preserve
         merge.writers = preserve->writers.is_tracked ? preserve->writers
                                                      : mu_writers_make_default(merge.current);
         merge.rows = mu_writers_index(arena, &merge.writers);
-        merge.had_promotable = contains_promotable(merge.current->configuration);
-        merge.has_promotable = contains_promotable(merge.proposed->configuration);
+        mu_data_record_add_clones(merge.current, &merge.clones);
+        mu_data_record_add_clones(merge.proposed, &merge.clones);
+        merge.had_promotable = mu_data_record_has_promotable(merge.current->configuration);
+        merge.has_promotable = mu_data_record_has_promotable(merge.proposed->configuration);
         mu_map_init(&merge.kept_keys, arena);
         renamed_primitives_find(&merge);
         preserved_entries_select(&merge, merge.proposed);

@@ -27,6 +27,15 @@ enum mu_preserve_origin {
     MU_PRESERVE_SWITCH,  /* It has nothing but overrides, so it stands for a command. */
 };
 
+/* The command, which decides about the values of scripts and the overrides that a file names. */
+enum mu_preserve_mode {
+    MU_PRESERVE_APPLY,    /* It can be repeated at any time, so it yields to the other writers. */
+    MU_PRESERVE_UPDATE,   /* "load update" stores what it names. */
+    MU_PRESERVE_REPLACE,  /* "load replace" also removes the values of scripts that it omits. */
+    MU_PRESERVE_ROLLBACK, /* It restores the values of scripts, unless they can be a hook's. */
+    MU_PRESERVE_EDIT,     /* Each difference in a script's value is intended. */
+};
+
 struct mu_preserve {
     struct mu_doc *proposed; /* Changed in place. */
     const struct mu_doc *current;
@@ -34,18 +43,21 @@ struct mu_preserve {
     struct mu_writers writers; /* Those of 'current'. */
     enum mu_preserve_scope scope;
     enum mu_preserve_origin origin;
-    bool keeps_unknown; /* Preserve the entries that would be reported as unknown or imported. */
+    enum mu_preserve_mode mode;
+    bool keeps_unknown; /* Preserve the entries that would be unknown, imported or in conflict. */
 };
 
 enum mu_preserve_outcome {
-    MU_PRESERVE_KEPT_AGENT,    /* The value of an agent is kept. */
+    MU_PRESERVE_KEPT_AGENT,    /* The value of an agent or a script is kept. */
     MU_PRESERVE_KEPT_OVERRIDE, /* An override stays on, or stays off. */
-    MU_PRESERVE_CHANGED,       /* An edit starts or ends an override. */
+    MU_PRESERVE_CHANGED,       /* An edit or a load starts or ends an override. */
     MU_PRESERVE_UNKNOWN,       /* An entry changes that can affect a promotion; writer unknown. */
     MU_PRESERVE_IMPORTED,      /* The first promotable clone comes with an agent's saved value. */
     MU_PRESERVE_OMITTED,       /* Such a value is left out, because of 'keeps_unknown'. */
     MU_PRESERVE_ORPHANED,      /* A maintenance or an agent's value no longer covers a resource. */
     MU_PRESERVE_ENDED,         /* A stop, move or ban ends with its group; the members stay. */
+    MU_PRESERVE_OBEYED,        /* A value changes that an unrecognized hook might have written. */
+    MU_PRESERVE_CONFLICT,      /* A written file names another value for an agent's data record. */
 };
 
 struct mu_preserve_finding {
@@ -62,6 +74,19 @@ enum mu_preserve_origin mu_preserve_classify_origin(struct mu_arena *arena, stru
 
 /* Returns the scope of a rollback that undoes these numbers of changes by operators. */
 enum mu_preserve_scope mu_preserve_rollback_scope(size_t declarations, size_t overrides);
+
+/* Who made a revision whose writer is MU_WRITER_AGENT. A later value takes precedence. */
+enum mu_preserve_author {
+    MU_PRESERVE_BY_AGENT,
+    MU_PRESERVE_BY_SCRIPT,
+    MU_PRESERVE_BY_SCRIPT_OR_HOOK, /* It changed a data record outside an operation. */
+};
+
+/* Returns who changed 'before' into 'after', according to the current 'writers'. */
+enum mu_preserve_author mu_preserve_classify_author(struct mu_arena *arena,
+                                                    const struct mu_doc *before,
+                                                    const struct mu_doc *after,
+                                                    const struct mu_writers *writers);
 
 /* Changes 'preserve->proposed', and returns what the operator should know, on 'arena'. */
 mu_preserve_findings mu_preserve_merge_into_proposal(struct mu_arena *arena,

@@ -15,6 +15,7 @@ struct change {
     const struct mu_cib_entries *after;
     enum mu_change_source source;
     enum mu_writer_kind writer;
+    bool separates_scripts;
     MU_VEC(struct difference) differences;
     struct mu_map keys; /* The keys of 'differences'. */
 };
@@ -104,13 +105,16 @@ entry_classify_writer(const struct change *change, const struct mu_cib_entry *en
         return change->source == MU_SOURCE_ROLLBACK ? former : MU_WRITER_OVERRIDE;
     }
     if (change->writer == MU_WRITER_AGENT) {
-        return MU_WRITER_AGENT;
+        const bool is_script = change->separates_scripts && change->source != MU_SOURCE_AGENT &&
+                               !mu_cib_entry_has_agent_name(entry);
+
+        return is_script ? MU_WRITER_OVERRIDE : MU_WRITER_AGENT;
     }
     if (!may_be_written_by_agent(entry)) {
         return MU_WRITER_OPERATOR;
     }
-    /* An agent still relies on a value that an operator has corrected. */
-    if (former == MU_WRITER_AGENT) {
+    /* An agent or a hook still relies on a value that an operator has corrected. */
+    if (former == MU_WRITER_AGENT || (change->separates_scripts && former == MU_WRITER_OVERRIDE)) {
         return MU_WRITER_UNKNOWN;
     }
     if (change->source == MU_SOURCE_COMMAND || change->source == MU_SOURCE_ROLLBACK ||
@@ -150,11 +154,13 @@ deleted_rows_trim(struct mu_writers *writers)
 
 enum mu_writer_kind
 mu_writers_record(struct mu_writers *writers, const struct mu_cib_entries *before,
-                  const struct mu_cib_entries *after, enum mu_change_source source)
+                  const struct mu_cib_entries *after, enum mu_change_source source,
+                  bool separates_scripts)
 {
     const struct mu_writers old = *writers;
     const struct mu_map index = mu_writers_index(after->arena, &old);
-    struct change change = {.before = before, .after = after, .source = source};
+    struct change change = {
+        .before = before, .after = after, .source = source, .separates_scripts = separates_scripts};
 
     mu_map_init(&change.keys, after->arena);
     differences_add(&change, after);
@@ -177,6 +183,7 @@ mu_writers_record(struct mu_writers *writers, const struct mu_cib_entries *befor
             row = old.rows[position - 1];
         }
         row.was_declared |= position == 0 && one->before && one->before->is_active;
+        row.was_by_agent |= separates_scripts && row.writer == MU_WRITER_AGENT;
         row.writer = entry_classify_writer(&change, one->entry, row.writer);
         row.is_deleted = !one->after;
         row_record_override_state(&row, one->before);

@@ -18,8 +18,8 @@ enum { MU_WRITERS_DELETED_MAX = 4096 }; /* Beyond it, the oldest deletions are d
 enum mu_writer_kind {
     MU_WRITER_UNKNOWN,
     MU_WRITER_OPERATOR, /* A declaration. */
-    MU_WRITER_OVERRIDE, /* A temporary override, or its end. */
-    MU_WRITER_AGENT,    /* An agent or a hook. */
+    MU_WRITER_OVERRIDE, /* A temporary override or its end; or an entry that a script set. */
+    MU_WRITER_AGENT,    /* An agent or a well-known hook; of a revision, also a script. */
     MU_WRITER_CLUSTER,  /* musterd; only of a revision. */
 };
 
@@ -39,8 +39,11 @@ struct mu_writers_row {
     uint64_t key;
     enum mu_writer_kind writer;
     bool is_deleted;
-    bool was_on;       /* The override has been on, so a saved file can contain that value. */
-    bool was_off;      /* The same for a value that turns the override off. */
+    union {
+        bool was_on;       /* For an override: it has been on, so a saved file can have it on. */
+        bool was_by_agent; /* For any other kind of entry: an agent wrote an earlier value. */
+    };
+    bool was_off;      /* The override has had a value that turns it off. */
     bool was_declared; /* A file had turned the override on before a command changed it. */
 };
 
@@ -54,11 +57,12 @@ struct mu_writers {
 struct mu_writers mu_writers_make_default(const struct mu_cib_entries *entries);
 
 /* Replaces '*writers' by the table after a change, on the arena of 'after', and returns the
- * writer of the change. Both lists may omit objects that are the same in both. */
+ * writer of the change. Both lists may omit objects that are the same in both. Unless
+ * 'separates_scripts', the entries of a script count as an agent's, as in release 0.4. */
 enum mu_writer_kind mu_writers_record(struct mu_writers *writers,
                                       const struct mu_cib_entries *before,
                                       const struct mu_cib_entries *after,
-                                      enum mu_change_source source);
+                                      enum mu_change_source source, bool separates_scripts);
 
 /* Maps each key to the position of its row, plus 1. */
 struct mu_map mu_writers_index(struct mu_arena *arena, const struct mu_writers *writers);

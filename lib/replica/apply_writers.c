@@ -38,7 +38,8 @@ change_record(struct mu_apply *apply, enum mu_change_source source, const struct
         *writers = mu_writers_make_default(before);
     }
     state->proposal.author.writer =
-        mu_writers_record(writers, before, mu_cib_entry_list(apply->scratch, doc), source);
+        mu_writers_record(writers, before, mu_cib_entry_list(apply->scratch, doc), source,
+                          mu_state_level(state) >= MU_FEATURE_SCRIPT_WRITERS);
     rows = mu_arena_new(state->arena, struct mu_writers_row, (size_t)writers->count + 1);
     writers->rows = memcpy(rows, writers->rows, writers->count * sizeof(*rows));
     mu_doc_free(old_doc);

@@ -18,6 +18,8 @@ enum {
     MU_FEATURE_RULES_0_3 = 8,
     /* The configuration records who wrote its entries, and agents' revisions are kept apart. */
     MU_FEATURE_WRITERS = 9,
+    /* The table of writers distinguishes the entries of scripts from those of agents. */
+    MU_FEATURE_SCRIPT_WRITERS = 10,
     /* The job table records procedures, and an update has the extensions of job/update.h. */
     MU_FEATURE_PROCEDURE = 9,
     /* The safety check awaits the probes of a resource that some nodes do not probe. */

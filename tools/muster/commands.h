@@ -48,7 +48,7 @@ MU_NODISCARD int mu_muster_input_read(struct mu_tool *tool, const char *path,
 int mu_muster_input_put(struct mu_cib_edit *edit, void *context);
 
 /* Puts 'text', in XML or the crm language, into the document. 'mode' is
- * replace, update, push, or apply, which is push and leaves all nodes; 'thing'
+ * replace, update, push, apply (a push that leaves all nodes) or apply-update; 'thing'
  * names the text in errors. */
 MU_NODISCARD int mu_muster_configure_put(struct mu_cib_edit *edit, const char *thing,
                                          const char *text, size_t size, const char *mode);

@@ -393,7 +393,7 @@ int
 mu_muster_apply_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct apply apply = {.tool = tool,
-                          .input.mode = mu_arguments_has(tool, "--update") ? "update" : "apply",
+                          .input.mode = mu_arguments_has(tool, "--update") ? "apply-update" : "apply",
                           .is_waiting = !mu_arguments_has(tool, "--no-wait")};
     int code;
 

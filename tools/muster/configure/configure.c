@@ -470,11 +470,16 @@ mu_muster_configure_put(struct mu_cib_edit *edit, const char *thing,
                                      .providers = mu_agents_find_providers,
                                      .context = &edit->tool->arena,
                                      .is_forced = true};
-    bool is_apply = strcmp(mode, "apply") == 0;
+    bool is_apply = mu_tool_is_one_of(mode, "apply apply-update");
+    bool is_whole = !mu_tool_is_one_of(mode, "update apply-update");
+    enum mu_preserve_mode preserve = is_whole ? MU_PRESERVE_REPLACE : MU_PRESERVE_UPDATE;
     size_t blank = 0;
     int code;
 
-    mode = is_apply ? "push" : mode;
+    if (is_apply) {
+        mode = is_whole ? "push" : "update";
+        preserve = MU_PRESERVE_APPLY;
+    }
     while (blank < size && strchr(" \t\r\n", text[blank])) {
         blank++;
     }
@@ -488,7 +493,7 @@ mu_muster_configure_put(struct mu_cib_edit *edit, const char *thing,
         }
         code = mu_xml_merge(edit, thing, text, size, mode);
         mu_cib_facts_remove(edit);
-    } else if (strcmp(mode, "update") != 0 && !edit->tool->is_forced &&
+    } else if (is_whole && !edit->tool->is_forced &&
                says_nothing(text, size)) {
         return mu_tool_fail(
             edit->tool,
@@ -506,7 +511,7 @@ mu_muster_configure_put(struct mu_cib_edit *edit, const char *thing,
         mu_cib_edit_keep_nodes(edit);
     }
     if (!code) {
-        code = mu_declare_preserve_on_load(edit, mu_tool_span(text, size), strcmp(mode, "update") != 0);
+        code = mu_declare_preserve_on_load(edit, mu_tool_span(text, size), preserve, is_whole);
     }
     if (!code) {
         mu_muster_configure_warn(edit);

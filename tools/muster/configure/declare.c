@@ -42,8 +42,9 @@ finding_print(const struct mu_tool *tool, const struct mu_preserve_finding *one)
 
     switch (one->outcome) {
     case MU_PRESERVE_KEPT_AGENT:
+    case MU_PRESERVE_CONFLICT:
         mu_tool_warn(tool,
-                     "%s is not changed (now: %s; requested: %s), because an agent or a hook "
+                     "%s is not changed (now: %s; requested: %s), because an agent or a script "
                      "maintains it; to change it, see WRITERS in muster-configure(8)",
                      one->entry, current, proposed);
         break;
@@ -55,12 +56,18 @@ finding_print(const struct mu_tool *tool, const struct mu_preserve_finding *one)
                      one->entry, current, proposed);
         break;
     case MU_PRESERVE_CHANGED:
-        mu_tool_say(tool, "the edit changes an override: %s (now: %s; requested: %s)", one->entry,
+        mu_tool_say(tool, "this changes an override: %s (now: %s; requested: %s)", one->entry,
                     current, proposed);
         break;
     case MU_PRESERVE_UNKNOWN:
         mu_tool_warn(tool, "an agent might have written %s (now: %s; requested: %s)", one->entry,
                      current, proposed);
+        break;
+    case MU_PRESERVE_OBEYED:
+        mu_tool_warn(tool,
+                     "this changes %s (now: %s; requested: %s), which a script might maintain; if "
+                     "it records the state of a replica, check that it is up to date",
+                     one->entry, current, proposed);
         break;
     case MU_PRESERVE_IMPORTED:
         mu_tool_warn(tool,
@@ -120,7 +127,7 @@ findings_print(const struct mu_cib_edit *edit, const mu_preserve_findings *findi
         if (is_kept && !one->proposed && !is_edit) {
             if (++omitted <= KEPT_LINES_MAX) {
                 mu_tool_say(edit->tool, "kept %s, which %s", one->entry,
-                            is_agents ? "an agent or a hook maintains"
+                            is_agents ? "an agent or a script maintains"
                                       : "is an override (see --replace-overrides)");
             }
         } else if (!is_kept || ++kept <= KEPT_LINES_MAX) {
@@ -175,6 +182,16 @@ others_values_preserve(struct mu_cib_edit *edit, struct mu_preserve *preserve, b
     findings = mu_preserve_merge_into_proposal(&tool->arena, preserve);
     refusal =
         findings_print(edit, &findings, preserve->base || preserve->scope == MU_PRESERVE_EDITED);
+    for (size_t i = 0; i < findings.count; i++) {
+        if (findings.items[i].outcome == MU_PRESERVE_CONFLICT) {
+            return mu_diagnostic_refuse(
+                tool,
+                "cannot load the file: it changes a value in which an agent records the state of "
+                "a replica; nothing was changed; use --keep-unknown to load the rest, or check "
+                "that all replicas are in sync and use --replace-all",
+                false);
+        }
+    }
     return refusal && !is_forced ? mu_diagnostic_refuse(tool, refusal, true) : MU_TOOL_OK;
 }
 
@@ -196,22 +213,29 @@ mu_declare_preserve_on_replace(struct mu_cib_edit *edit, struct mu_preserve pres
 }
 
 int
-mu_declare_preserve_on_load(struct mu_cib_edit *edit, struct mu_span text, bool is_whole)
+mu_declare_preserve_on_load(struct mu_cib_edit *edit, struct mu_span text,
+                            enum mu_preserve_mode mode, bool is_whole)
 {
     struct mu_tool *tool = edit->tool;
-    struct mu_preserve preserve = {.scope = MU_PRESERVE_DECLARATIONS};
+    struct mu_preserve preserve = {.scope = MU_PRESERVE_DECLARATIONS, .mode = mode};
 
     if (mu_cib_edit_restore_mode() != MU_CIB_EDIT_NO_RESTORE) {
         preserve.origin = MU_PRESERVE_BACKUP;
         preserve.scope = MU_PRESERVE_TARGET_ROLES;
+        preserve.mode = MU_PRESERVE_ROLLBACK;
     } else if (mu_arguments_has(tool, "--edited")) {
         preserve.scope = MU_PRESERVE_EDITED;
+        preserve.mode = MU_PRESERVE_EDIT;
     } else if (must_preserve_others_values(tool)) {
         preserve.origin = mu_preserve_classify_origin(&tool->arena, text);
+        if (mode == MU_PRESERVE_REPLACE && tool->is_forced) {
+            preserve.scope = MU_PRESERVE_OVERRIDES;
+            edit->source = MU_SOURCE_FILE;
+        }
     }
     /* With these options, a later commit must not keep what the file was to replace. */
     edit->is_whole = is_whole && must_preserve_others_values(tool) &&
-                     preserve.scope != MU_PRESERVE_EDITED &&
+                     preserve.scope < MU_PRESERVE_EDITED &&
                      !mu_arguments_has(tool, "--replace-overrides");
     return mu_declare_preserve_on_replace(edit, preserve);
 }
@@ -252,6 +276,7 @@ mu_declare_rebase_draft(struct mu_cib_edit *edit, struct mu_doc *before, struct 
     struct mu_preserve preserve = {.proposed = after,
                                    .current = edit->doc,
                                    .base = before,
+                                   .mode = edit->is_whole ? MU_PRESERVE_REPLACE : MU_PRESERVE_APPLY,
                                    .scope = edit->is_whole ? MU_PRESERVE_DECLARATIONS
                                                            : MU_PRESERVE_NAMED};
     int code = others_values_preserve(edit, &preserve, is_forced);

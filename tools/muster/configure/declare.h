@@ -10,14 +10,14 @@
 #include "crm/preserve.h"
 #include "tools/common/config/cib_edit.h"
 
-/* Call it after 'edit->doc' has been replaced. Of 'preserve', set only 'base', 'scope' and
- * 'origin'. Returns an exit code. */
+/* Call it after 'edit->doc' has been replaced. Of 'preserve', set only 'base', 'scope',
+ * 'mode' and 'origin'. Returns an exit code. */
 MU_NODISCARD int mu_declare_preserve_on_replace(struct mu_cib_edit *edit,
                                                 struct mu_preserve preserve);
 
 /* The same after the file 'text' has been loaded; 'is_whole' if it deletes what it omits. */
 MU_NODISCARD int mu_declare_preserve_on_load(struct mu_cib_edit *edit, struct mu_span text,
-                                             bool is_whole);
+                                             enum mu_preserve_mode mode, bool is_whole);
 
 /* Call it after objects have been deleted, renamed or erased. Without --force, it refuses a
  * change that discards an agent's value with a resource. Returns an exit code. */

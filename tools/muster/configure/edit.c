@@ -161,6 +161,7 @@ change(struct mu_cib_edit *edit, void *context)
     if (!code) {
         code = mu_declare_preserve_on_replace(
             edit, (struct mu_preserve){.base = base,
+                                       .mode = MU_PRESERVE_EDIT,
                                        .scope = editing->count > 0 ? MU_PRESERVE_OVERRIDES
                                                                    : MU_PRESERVE_EDITED});
     }

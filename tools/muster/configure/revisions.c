@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "replica/revision.h"
+#include "show/writers.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
@@ -24,12 +25,22 @@ struct told {
     json_t *json; /* Owned. */
     const char *name;
     struct mu_span xml; /* A whole <cib>. */
+    bool is_relative;   /* It was specified as "-N". */
 };
 
-/* The changes by operators that a rollback undoes. */
+/* The changes by operators and their scripts that a rollback undoes. */
 struct undone {
     const char *newest; /* The revision of the last one; null if there is none. */
     enum mu_preserve_scope scope;
+    enum mu_preserve_mode mode;
+};
+
+/* How "-N" counts a revision. */
+enum counting {
+    SKIPPED,      /* An agent, the cluster, or a script of another user made it. */
+    COUNTED,      /* An operator made it, or a script of this user on this node. */
+    OTHER_NODE,   /* A script of this user made it on another node, which can be the caller. */
+    PERHAPS_HOOK, /* This user changed a data record on this node, as a hook would. */
 };
 
 static enum mu_writer_kind
@@ -63,7 +74,7 @@ write_table(struct mu_tool *tool, const json_t *revisions)
         row->cells[0].text = mu_field_text(one, "revision");
         row->cells[1].text = mu_precondition_revision_time(tool, one);
         row->cells[2].text = mu_text_make(&tool->arena, "%s%s", mu_precondition_revision_author(tool, one),
-                                          writer_of(one) == MU_WRITER_AGENT ? " (agent)" : "");
+                                          writer_of(one) == MU_WRITER_AGENT ? " (agent or script)" : "");
         row->cells[3].text =
             is_from_conflict(one)
                 ? "not applied"
@@ -124,6 +135,90 @@ title(struct mu_tool *tool, const struct told *told)
 }
 
 static int
+author_find(struct mu_tool *tool, const json_t *previous, const json_t *revision,
+            enum mu_preserve_author *ret_author)
+{
+    json_auto_t *table = mu_client_try("writers");
+    struct mu_writers writers = mu_show_writers_read(table, &tool->arena);
+    struct told from = {0};
+    struct told to = {0};
+    int code = fetch(tool, mu_field_text(previous, "revision"), &from);
+
+    code = code ? code : fetch(tool, mu_field_text(revision, "revision"), &to);
+    if (!code) {
+        MU_XML_AUTO struct mu_doc *before = mu_xml_parse(from.xml);
+        MU_XML_AUTO struct mu_doc *after = mu_xml_parse(to.xml);
+
+        *ret_author = mu_preserve_classify_author(&tool->arena, before, after, &writers);
+    }
+    json_decref(from.json);
+    json_decref(to.json);
+    return code;
+}
+
+/* The log keeps the revisions of scripts with those of agents, so only their content differs. */
+static int
+counting_find(struct mu_tool *tool, const json_t *revisions, size_t at, enum counting *ret_counting)
+{
+    const json_t *revision = json_array_get(revisions, at);
+    const json_t *previous = json_array_get(revisions, at + 1);
+    enum mu_preserve_author author = MU_PRESERVE_BY_AGENT;
+    json_auto_t *hello = NULL;
+    json_auto_t *nodes = NULL;
+    int code = MU_TOOL_OK;
+
+    *ret_counting = mu_writers_is_operator(writer_of(revision)) ? COUNTED : SKIPPED;
+    if (writer_of(revision) == MU_WRITER_AGENT && mu_field_is_true(previous, "kept")) {
+        code = author_find(tool, previous, revision, &author);
+    }
+    if (code || author == MU_PRESERVE_BY_AGENT) {
+        return code;
+    }
+    code = mu_client_get(tool, "hello", &hello);
+    code = code ? code : mu_client_get(tool, "nodes", &nodes);
+    if (code || !mu_field_text_equals(revision, "by", mu_field_text(hello, "user"))) {
+        return code;
+    }
+    if (mu_field_text_equals(revision, "node", mu_field_text(nodes, "local"))) {
+        *ret_counting = author == MU_PRESERVE_BY_SCRIPT ? COUNTED : PERHAPS_HOOK;
+    } else if (author == MU_PRESERVE_BY_SCRIPT) {
+        *ret_counting = OTHER_NODE;
+    }
+    return MU_TOOL_OK;
+}
+
+/* As fetch(), but "-N" also counts the caller's scripts. If 'must_be_certain', a revision that
+ * might be the caller's is an error; otherwise it is skipped. */
+static int
+fetch_argument(struct mu_tool *tool, const char *name, bool must_be_certain, struct told *ret_told)
+{
+    json_auto_t *answer = NULL;
+    const json_t *revisions;
+    int64_t steps = 0;
+    int code;
+
+    ret_told->is_relative = mu_text_parse_int64(name, &steps) == 0 && steps < 0;
+    code = ret_told->is_relative ? mu_client_get(tool, "revisions", &answer) : MU_TOOL_OK;
+    revisions = json_object_get(answer, "revisions");
+    for (size_t i = 0; !code && steps < 0 && i + 1 < json_array_size(revisions); i++) {
+        json_t *one = json_array_get(revisions, i);
+        enum counting counting;
+
+        code = counting_find(tool, revisions, i, &counting);
+        if (counting == COUNTED && ++steps == 0) {
+            name = mu_field_text(json_array_get(revisions, i + 1), "revision");
+        } else if (must_be_certain && (counting == OTHER_NODE || counting == PERHAPS_HOOK)) {
+            code = mu_tool_fail(
+                tool,
+                "cannot roll back to \"%s\": a script or a hook made a change that might be "
+                "yours (%s); nothing was changed; specify a revision from \"muster revisions\"",
+                name, title(tool, &(struct told){.json = one, .name = mu_field_text(one, "revision")}));
+        }
+    }
+    return code ? code : fetch(tool, name, ret_told);
+}
+
+static int
 show_difference(struct mu_tool *tool, const struct told *from,
                 const struct told *to)
 {
@@ -156,9 +251,9 @@ mu_muster_revisions_diff(struct mu_tool *tool, int argc, char **argv)
     struct told to = {0};
     int code;
 
-    code = fetch(tool, argv[0], &from);
+    code = fetch_argument(tool, argv[0], false, &from);
     if (!code) {
-        code = fetch(tool, argc > 1 ? argv[1] : "current", &to);
+        code = fetch_argument(tool, argc > 1 ? argv[1] : "current", false, &to);
     }
     if (!code && argc == 1 && is_from_conflict(from.json)) {
         /* It was never in force, so there is no change since then to show. */
@@ -211,21 +306,27 @@ undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_
     size_t overrides = 0;
     size_t count = 0;
     int code = mu_client_get(tool, "revisions", &answer);
+    const json_t *revisions = json_object_get(answer, "revisions");
 
     *ret_undone = (struct undone){0};
-    mu_field_foreach(one, answer, "revisions") {
+    for (size_t i = 0; !code && i < json_array_size(revisions); i++) {
+        const json_t *one = json_array_get(revisions, i);
         const char *name = mu_field_text(one, "revision");
+        enum counting counting = SKIPPED;
 
         if (mu_text_natural_cmp(name, target->name) <= 0) {
             break;
         }
-        if (mu_writers_is_operator(writer_of(one))) {
-            overrides += writer_of(one) == MU_WRITER_OVERRIDE;
-            if (count++ == 0) {
-                ret_undone->newest = mu_arena_strdup(&tool->arena, name);
-            }
+        count += mu_writers_is_operator(writer_of(one));
+        overrides += writer_of(one) == MU_WRITER_OVERRIDE;
+        if (!ret_undone->newest) {
+            code = counting_find(tool, revisions, i, &counting);
+        }
+        if (counting == COUNTED || counting == OTHER_NODE) {
+            ret_undone->newest = mu_arena_strdup(&tool->arena, name);
         }
     }
+    ret_undone->mode = target->is_relative || count == 0 ? MU_PRESERVE_EDIT : MU_PRESERVE_ROLLBACK;
     ret_undone->scope = is_from_conflict(target->json)
                             ? MU_PRESERVE_TARGET_ROLES
                             : mu_preserve_rollback_scope(count - overrides, overrides);
@@ -248,7 +349,8 @@ restore_limit(struct mu_cib_edit *edit, const struct undone *undone)
         mu_tool_say(edit->tool, "the last change by an operator is %s", title(edit->tool, &newest));
     }
     if (!code) {
-        code = mu_declare_preserve_on_replace(edit, (struct mu_preserve){.base = base, .scope = undone->scope});
+        code = mu_declare_preserve_on_replace(
+            edit, (struct mu_preserve){.base = base, .scope = undone->scope, .mode = undone->mode});
     }
     edit->source = MU_SOURCE_ROLLBACK;
     json_decref(newest.json);
@@ -355,7 +457,7 @@ mu_muster_revisions_rollback(struct mu_tool *tool, int argc, char **argv)
                                    "--file and unset CIB_file");
     }
     tool->draft = NULL;
-    code = fetch(tool, argv[0], &told);
+    code = fetch_argument(tool, argv[0], true, &told);
     if (!code && mu_arguments_has(tool, "--replace-all") &&
         epoch_of(argv[0]) > epoch_of(told.name)) {
         code = mu_tool_fail(tool,
