@@ -21,6 +21,7 @@
 #include "sys/spawn.h"
 
 #define MU_PG_ROLE "muster_replication"
+#define MU_PG_PASSWORD_FILE "password" /* In the run directory. */
 #define MU_PG_OWN_SLOT "slot_type = 'physical' AND slot_name ~ '^muster_.+_[0-9]+$'"
 
 enum { MU_PG_QUERY_MS = 10000, MU_PG_TOOL_MS = 60000, MU_PG_ARENA_SIZE = 256 << 20 };
@@ -43,7 +44,7 @@ struct mu_pg_agent {
     struct mu_arena *arena; /* Reset before each observation. */
     struct mu_pg_params params;
     struct mu_errbuf invalid; /* Empty if the parameters are valid. */
-    const char *id, *node, *state_directory, *run_directory;
+    const char *id, *node, *home, *state_directory, *run_directory;
     struct mu_spawn_user user;
     struct mu_pg_names names;
     struct mu_pg_facts facts;
@@ -65,6 +66,7 @@ struct mu_pg_agent {
     struct mu_pg_standbys standbys;
     pid_t started_pid; /* Until it accepts connections. */
     pid_t reloaded_pid;
+    bool is_identity_outdated;           /* In primary_conninfo. */
     off_t log_offset;                    /* At the last start. */
     uint64_t limits[MU_PG_LIMITS_COUNT]; /* Needed, and above the configuration; or 0. */
     uint64_t free_bytes, segment_size;
@@ -120,6 +122,16 @@ bool mu_pg_cluster_publish(struct mu_pg_agent *agent, const struct mu_pg_summary
 void mu_pg_cluster_sleep(struct mu_pg_agent *agent, int64_t duration_ms);
 void mu_pg_cluster_close(struct mu_pg_agent *agent);
 
+/* identity.c */
+
+bool mu_pg_identity_write_password(struct mu_pg_agent *agent);
+bool mu_pg_identity_write_service(struct mu_pg_agent *agent);
+/* Launches the server with the service; returns what mu_spawn_start() does. */
+pid_t mu_pg_identity_launch(struct mu_pg_agent *agent, struct mu_spawn spawn);
+bool mu_pg_identity_has_service(struct mu_pg_agent *agent);
+/* Returns the part of primary_conninfo that identifies the running server. */
+const char *mu_pg_identity_format(struct mu_pg_agent *agent);
+
 /* process.c */
 
 void mu_pg_process_find_postmaster(struct mu_pg_agent *agent);
@@ -148,6 +160,8 @@ bool mu_pg_server_has_unlogged_tables(struct mu_pg_agent *agent);
 int mu_pg_server_get_version(struct mu_pg_agent *agent);
 const char *mu_pg_server_make_conninfo(struct mu_pg_agent *agent);
 bool mu_pg_server_configure(struct mu_pg_agent *agent, mu_pg_nodes awaited, bool follows);
+/* Lets a standby that was started by hand continue to stream, also during a maintenance. */
+void mu_pg_server_renew_identity(struct mu_pg_agent *agent);
 /* Makes the stopped server a standby that follows no primary. */
 bool mu_pg_server_seal(struct mu_pg_agent *agent);
 bool mu_pg_server_promote(struct mu_pg_agent *agent);

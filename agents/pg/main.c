@@ -320,6 +320,7 @@ static bool
 user_switch(struct mu_pg_agent *agent, const struct mu_nss_user *user)
 {
     agent->user = (struct mu_spawn_user){user->uid, user->gid};
+    agent->home = user->home;
     (void)umask(022);
     return unsetenv("OCF_RESKEY_replication_password") == 0 && unsetenv("LANGUAGE") == 0 &&
            unsetenv("LC_ALL") == 0 && setenv("LC_MESSAGES", "C", 1) == 0 &&

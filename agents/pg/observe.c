@@ -207,6 +207,11 @@ source_query(struct mu_pg_agent *agent)
         return;
     }
     row = rows.items[0];
+    if (*row[0] == 't' && facts->server.is_responding && facts->server.followed_term) {
+        (void)mu_pg_fail(
+            agent,
+            "cannot replicate: another connection uses this node's slot; find it in pg_stat_replication on the primary, and stop it");
+    }
     /* A standby that may not stream needs no repair. */
     if (facts->server.followed_term && facts->server.stalled_ms > 1000) {
         PGconn *connection = mu_pg_sql_connect(agent, conninfo, "replication=true");

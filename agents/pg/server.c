@@ -100,6 +100,28 @@ mu_pg_server_raise_floor(struct mu_pg_agent *agent)
     }
 }
 
+/* The text needs no quotes. */
+static const char *
+address_format(struct mu_pg_agent *agent)
+{
+    const struct mu_pg_cluster_facts *cluster = &agent->facts.cluster;
+    const int primary = __builtin_ctzll(cluster->record.primary);
+
+    return mu_text_make(
+        agent->arena, "host=%s port=%" PRIu64 " user=" MU_PG_ROLE " dbname=postgres",
+        mu_pg_params_find_host(agent->arena, &agent->params, agent->names.items[primary]),
+        cluster->reports[primary].port);
+}
+
+/* The timeouts free the slot and the receiver after a network failure. */
+static const char *
+timeouts_format(struct mu_pg_agent *agent)
+{
+    return mu_text_make(agent->arena,
+                        "keepalives_idle=1 keepalives_interval=1 tcp_user_timeout=%" PRId64,
+                        2 * agent->params.settings.standby_timeout_ms);
+}
+
 static bool
 settings_read(struct mu_pg_agent *agent)
 {
@@ -122,9 +144,11 @@ settings_read(struct mu_pg_agent *agent)
     } else if (!mu_text_equal(slot,
                               mu_pg_syntax_make_slot(arena, agent->node, server->followed_term)) ||
                (mu_pg_policy_has_source(&agent->facts) &&
-                !strstr(file, mu_pg_server_make_conninfo(agent)))) {
+                !(strstr(file, address_format(agent)) && strstr(file, timeouts_format(agent))))) {
         server->followed_term = UINT64_MAX;
     }
+    agent->is_identity_outdated =
+        server->followed_term && !strstr(file, mu_pg_identity_format(agent));
     return true;
 }
 
@@ -206,21 +230,11 @@ mu_pg_server_get_version(struct mu_pg_agent *agent)
     return text ? (int)strtol(text + strcspn(text, "0123456789"), NULL, 10) : 0;
 }
 
-/* The text needs no quotes. The timeouts free the slot and the receiver after a network failure. */
 const char *
 mu_pg_server_make_conninfo(struct mu_pg_agent *agent)
 {
-    const struct mu_pg_cluster_facts *cluster = &agent->facts.cluster;
-    const int primary = __builtin_ctzll(cluster->record.primary);
-    const int64_t timeout_ms = 2 * agent->params.settings.standby_timeout_ms;
-
-    return mu_text_make(
-        agent->arena,
-        "host=%s port=%" PRIu64 " user=" MU_PG_ROLE " dbname=postgres"
-        " passfile=%s/pgpass keepalives_idle=1 keepalives_interval=1"
-        " tcp_user_timeout=%" PRId64,
-        mu_pg_params_find_host(agent->arena, &agent->params, agent->names.items[primary]),
-        cluster->reports[primary].port, agent->run_directory, timeout_ms);
+    return mu_text_make(agent->arena, "%s %s passfile=%s/" MU_PG_PASSWORD_FILE,
+                        address_format(agent), timeouts_format(agent), agent->run_directory);
 }
 
 bool
@@ -236,10 +250,10 @@ mu_pg_server_configure(struct mu_pg_agent *agent, mu_pg_nodes awaited, bool foll
         return false;
     }
     if (follows) {
-        conninfo =
-            mu_text_make(arena, "%s application_name=%s options=-cwal_sender_timeout=%" PRId64,
-                         mu_pg_server_make_conninfo(agent), agent->node,
-                         2 * agent->params.settings.standby_timeout_ms);
+        conninfo = mu_text_make(arena, "%s %s %s options=-cwal_sender_timeout=%" PRId64,
+                                address_format(agent), timeouts_format(agent),
+                                mu_pg_identity_format(agent),
+                                2 * agent->params.settings.standby_timeout_ms);
         slot = mu_pg_syntax_make_slot(arena, agent->node, agent->facts.local.term);
     }
     file = mu_pg_syntax_set_setting(
@@ -256,6 +270,19 @@ mu_pg_server_configure(struct mu_pg_agent *agent, mu_pg_nodes awaited, bool foll
     }
     agent->facts.server.stalled_ms = 0;
     return true;
+}
+
+void
+mu_pg_server_renew_identity(struct mu_pg_agent *agent)
+{
+    const struct mu_pg_facts *facts = &agent->facts;
+    const uint64_t term = facts->cluster.record.term;
+
+    if (agent->is_identity_outdated && facts->server.role == MU_PG_STANDBY &&
+        facts->server.followed_term == term && facts->local.term == term &&
+        mu_pg_policy_has_source(facts)) {
+        (void)mu_pg_server_configure(agent, MU_PG_SENTINEL, true);
+    }
 }
 
 bool

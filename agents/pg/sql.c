@@ -193,7 +193,11 @@ mu_pg_sql_find_hazards(struct mu_pg_agent *agent, struct mu_pg_hazards *ret_haza
         "  WHERE NOT (" MU_PG_OWN_SLOT ") AND redo_lsn - restart_lsn > %" PRIu64 "),"
         " EXISTS (SELECT FROM pg_db_role_setting, unnest(setconfig) one WHERE NOT pg_is_in_recovery()"
         "  AND one ~* '^synchronous_commit=(off|false|no|0|local|remote_write)$'),"
-        " (SELECT min(name) FROM pg_settings WHERE source = 'command line' AND name ~ '^max_')",
+        " (SELECT min(name) FROM pg_settings WHERE source = 'command line' AND name ~ '^max_'),"
+        " (SELECT min(application_name) FROM pg_stat_replication WHERE sync_priority > 0"
+        "  AND state = 'streaming' AND NOT"
+        "  EXISTS (SELECT FROM pg_replication_slots WHERE active_pid = pid AND " MU_PG_OWN_SLOT
+        "))",
         agent->free_bytes / 4);
 
     *ret_hazards = (struct mu_pg_hazards){0};
@@ -202,6 +206,12 @@ mu_pg_sql_find_hazards(struct mu_pg_agent *agent, struct mu_pg_hazards *ret_haza
             &ret_hazards->problem,
             "replication slot \"%s\", which is not the cluster's, is filling the disk; drop it, or set max_slot_wal_keep_size",
             rows.items[0][0]);
+    }
+    if (rows.count > 0 && *rows.items[0][3]) {
+        mu_errbuf_set(
+            &ret_hazards->problem,
+            "a server outside the cluster acknowledges commits as \"%s\"; find it in pg_stat_replication, and change its application_name",
+            rows.items[0][3]);
     }
     if (rows.count > 0 && *rows.items[0][2]) {
         mu_errbuf_set(

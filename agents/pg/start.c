@@ -90,7 +90,8 @@ mu_pg_start_server(struct mu_pg_agent *agent)
     pid_t pid;
     int fd;
 
-    if (!mu_pg_process_stop_server(agent, MU_PG_TOOL_MS) || !mu_pg_server_seal(agent)) {
+    if (!mu_pg_process_stop_server(agent, MU_PG_TOOL_MS) || !mu_pg_server_seal(agent) ||
+        !mu_pg_identity_write_service(agent)) {
         return false;
     }
     /* After a reboot, its process ID can belong to another process of the user. */
@@ -108,7 +109,7 @@ mu_pg_start_server(struct mu_pg_agent *agent)
     spawn.options.directory = pgdata;
     spawn.options.parent_death_signal = 0;
     agent->log_offset = lseek(fd, 0, SEEK_END);
-    pid = mu_spawn_start(&spawn, NULL);
+    pid = mu_pg_identity_launch(agent, spawn);
     (void)close(fd);
     agent->started_pid = pid > 0 ? pid : 0;
     return pid > 0 || mu_pg_fail(agent, "cannot run %s: %s", spawn.path, strerror(-pid));

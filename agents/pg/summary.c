@@ -136,7 +136,11 @@ standby_summarize(const struct mu_pg_summary_context *context, const struct mu_p
     if (is_failed || server->failed_starts > 0) {
         summary->state = "failed";
     } else if (server->is_responding) {
-        summary->report.phase = MU_PG_PHASE_STANDBY;
+        /* The primary would take the progress of another user of the slot for this node's. */
+        summary->report.phase =
+            obstacle == MU_PG_NO_HOLDER && facts->source.is_slot_active && !server->is_streaming
+                ? MU_PG_PHASE_STARTING
+                : MU_PG_PHASE_STANDBY;
         summary->report.position = obstacle || server->is_streaming ? 0 : server->received;
     } else if (server->role == MU_PG_STANDBY) {
         summary->report.phase =

@@ -181,6 +181,10 @@ summary_publish(struct mu_pg_agent *agent, const char *error)
         summary.notice =
             "unlogged tables are not replicated, and every failover or restart empties them; to keep one, run ALTER TABLE ... SET LOGGED";
     }
+    if (!summary.notice && agent->facts.server.is_streaming && !mu_pg_identity_has_service(agent)) {
+        summary.notice =
+            "the server was started by hand or by an older release, so a backup of it could replicate in its name; put the node in standby once";
+    }
     (void)mu_pg_cluster_publish(agent, &summary);
 }
 
@@ -261,6 +265,7 @@ housekeeping_run(struct mu_pg_agent *agent)
     const uint64_t reached = is_primary ? server->checkpoint : server->position;
     struct mu_pg_local local = agent->facts.local;
 
+    mu_pg_server_renew_identity(agent);
     if (is_primary && server->is_responding && !loop.has_role) {
         loop.has_role = mu_pg_sql_ensure_role(agent);
     }
@@ -272,6 +277,7 @@ housekeeping_run(struct mu_pg_agent *agent)
     }
     if (mu_clock_now().ms - loop.reviewed_ms >= REVIEW_INTERVAL_MS) {
         loop.reviewed_ms = mu_clock_now().ms;
+        (void)mu_pg_identity_write_service(agent);
         mu_pg_sql_find_hazards(agent, &loop.hazards);
         if (is_primary && !agent->facts.progress.is_new) {
             files_scan(agent);
@@ -411,12 +417,9 @@ mu_pg_supervisor_start(struct mu_pg_agent *agent)
     const struct mu_spawn_worker worker = {.name = "muster-postgres",
                                            .options = {MU_SPAWN_DETACHED, .directory = "/"}};
     const int64_t deadline_ms = mu_clock_now().ms + MU_PG_QUERY_MS;
-    const char *line = mu_text_make(agent->arena, "*:*:*:" MU_PG_ROLE ":%s\n",
-                                    mu_pg_syntax_escape(agent->arena, agent->params.password, ":"));
     pid_t pid;
 
-    if (!mu_pg_supervisor_stop(agent) ||
-        !mu_pg_write_file(agent, agent->run_directory, "pgpass", line)) {
+    if (!mu_pg_supervisor_stop(agent) || !mu_pg_identity_write_password(agent)) {
         return false;
     }
     mu_pg_cluster_close(agent);

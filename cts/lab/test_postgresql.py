@@ -320,6 +320,29 @@ class BadInput(PostgresqlTest):
         self.assertEqual(self.primary, primary)
         self.assertIn('"-6"', self.take_saved_rows(node))
 
+    def check_that_a_copy_cannot_stream(self, node, error):
+        self.as_postgres(node, "pg_basebackup -N -c fast -D $PGDATA-copy")
+        self.standby(node)
+        self.as_postgres(node, "pg_ctl -D $PGDATA-copy -l $PGDATA-copy/log -o '-p 5440 --recovery-target= "
+                               "--restore-command=' start")
+        self.lab.wait(lambda: error in kernel.read_text(f"{self.lab.root(node)}{DATA}-copy/log"), "the copy fails")
+        self.assertNotIn(node, self.database.find_standbys(self.primary, is_sync=False))
+        self.online(node)
+        self.recover()
+        self.as_postgres(node, "pg_ctl -D $PGDATA-copy -m immediate stop; rm -r $PGDATA-copy")
+
+    def test_a_restored_backup_is_no_standby(self):
+        self.check_that_a_copy_cannot_stream(self.standbys[0], "muster_standby_only")
+
+    def test_a_standby_that_is_restarted_by_hand_streams_unlike_its_backup(self):
+        node = self.standbys[0]
+        self.good("resource", "maintenance", CLONE, "on", "--wait")
+        self.as_postgres(node, "pg_ctl -s -l /dev/null restart")
+        self.await_attribute(node, "replication-notice", "started by hand")
+        self.recover()
+        self.good("resource", "maintenance", CLONE, "off", "--wait")
+        self.check_that_a_copy_cannot_stream(node, "no password supplied")
+
     def test_a_primary_that_is_restarted_by_hand_stays(self):
         self.good("resource", "maintenance", CLONE, "on", "--wait")
         before = self.as_postgres(self.primary, "pg_ctl -s -l /dev/null restart; head -1 $PGDATA/postmaster.pid")

@@ -210,6 +210,19 @@ START_TEST(the_lag_of_a_stalled_standby_is_unknown)
 }
 END_TEST
 
+START_TEST(a_standby_whose_slot_is_taken_is_no_candidate)
+{
+    const struct mu_pg_summary_context context = {&arena, &names, "db", "/data"};
+
+    standby_init();
+    node.cluster.record.holders = OTHER;
+    node.source.is_slot_active = true;
+    ck_assert_int_eq(mu_pg_summary_make(&context, &node).report.phase, MU_PG_PHASE_STARTING);
+    node.server.is_streaming = true;
+    ck_assert_int_eq(mu_pg_summary_make(&context, &node).report.phase, MU_PG_PHASE_STANDBY);
+}
+END_TEST
+
 START_TEST(a_holder_leaves_before_its_repair)
 {
     standby_init();
@@ -426,6 +439,7 @@ main(void)
     tcase_add_test(tests, a_promotion_stores_the_change_of_another_node_again);
     tcase_add_test(tests, no_loss_is_advised_while_a_holder_starts);
     tcase_add_test(tests, the_lag_of_a_stalled_standby_is_unknown);
+    tcase_add_test(tests, a_standby_whose_slot_is_taken_is_no_candidate);
     tcase_add_test(tests, a_holder_leaves_before_its_repair);
     tcase_add_test(tests, a_promotion_seals_before_a_start);
     tcase_add_test(tests, a_restored_record_outranks_the_lost_changes);
