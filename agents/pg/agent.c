@@ -111,6 +111,20 @@ mu_pg_write_file(struct mu_pg_agent *agent, const char *directory, const char *n
     return rc == 0 || mu_pg_fail(agent, "cannot write %s/%s: %s", directory, name, strerror(-rc));
 }
 
+bool
+mu_pg_sync_file(struct mu_pg_agent *agent, const char *directory, const char *name)
+{
+    const char *path = mu_pg_make_path(agent, directory, name);
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    const bool is_synced = (fd >= 0 && fsync(fd) == 0) ||
+                           mu_pg_fail(agent, "cannot flush %s: %s", path, strerror(errno));
+
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return is_synced;
+}
+
 void
 mu_pg_set_flag(const struct mu_pg_agent *agent, const char *name, bool is_set)
 {

@@ -12,6 +12,7 @@
 #include <libpq-fe.h>
 #include <poll.h>
 
+#include "agents/pg/backlog.h"
 #include "agents/pg/params.h"
 #include "agents/pg/peers.h"
 #include "agents/pg/summary.h"
@@ -22,7 +23,11 @@
 
 #define MU_PG_ROLE "muster_replication"
 #define MU_PG_PASSWORD_FILE "password" /* In the run directory. */
-#define MU_PG_OWN_SLOT "slot_type = 'physical' AND slot_name ~ '^muster_.+_[0-9]+$'"
+#define MU_PG_OWN_SLOT "slot_type = 'physical' AND slot_name ~ '^muster_.+_[1-9][0-9]*$'"
+#define MU_PG_ARCHIVE_SLOT \
+    "muster_archive_0" /* Release 0.4 drops it as the slot of a past term. \
+                        */
+#define MU_PG_SPOOL "pg_wal/muster_backlog"
 
 enum { MU_PG_QUERY_MS = 10000, MU_PG_TOOL_MS = 60000, MU_PG_ARENA_SIZE = 256 << 20 };
 
@@ -44,13 +49,18 @@ struct mu_pg_agent {
     struct mu_arena *arena; /* Reset before each observation. */
     struct mu_pg_params params;
     struct mu_errbuf invalid; /* Empty if the parameters are valid. */
-    const char *id, *node, *home, *state_directory, *run_directory;
+    const char *id, *node, *state_directory, *run_directory;
     struct mu_spawn_user user;
     struct mu_pg_names names;
     struct mu_pg_facts facts;
     struct mu_errbuf error;
     /* Optional: called during long waits, which end if it returns false. */
     bool (*on_wait)(struct mu_pg_agent *agent);
+
+    /* archive.c */
+    enum mu_pg_backlog backlog;
+    struct mu_errbuf archive_error;
+    bool skips_backlog; /* A shutdown does not wait for the archiver. */
 
     /* cluster.c */
     struct muster *requests, *events;
@@ -97,6 +107,7 @@ char *mu_pg_read_file(struct mu_pg_agent *agent, const char *directory, const ch
 /* Atomically and durably. */
 bool mu_pg_write_file(struct mu_pg_agent *agent, const char *directory, const char *name,
                       const char *text);
+bool mu_pg_sync_file(struct mu_pg_agent *agent, const char *directory, const char *name);
 /* Creates or deletes an empty file in the run directory. */
 void mu_pg_set_flag(const struct mu_pg_agent *agent, const char *name, bool is_set);
 bool mu_pg_load_local(struct mu_pg_agent *agent);
@@ -108,6 +119,17 @@ struct mu_spawn mu_pg_prepare_tool(struct mu_pg_agent *agent, const char *const 
 /* Returns the output of a program that succeeds. */
 const char *mu_pg_run_tool(struct mu_pg_agent *agent, const char *const *argv);
 struct mu_pg_summary_context mu_pg_make_context(const struct mu_pg_agent *agent);
+
+/* archive.c */
+
+/* Renews 'backlog' and 'archive_error'. */
+void mu_pg_archive_update(struct mu_pg_agent *agent);
+/* Waits until the deadline for holders that are fetching the backlog. */
+bool mu_pg_archive_has_successor(struct mu_pg_agent *agent, int64_t deadline_ms);
+/* Stops a busy archiver between two files. */
+void mu_pg_archive_pause(struct mu_pg_agent *agent, int64_t timeout_ms);
+/* For a primary that has stopped, so that its successor archives no file again. */
+void mu_pg_archive_publish_last_mark(struct mu_pg_agent *agent);
 
 /* cluster.c */
 
@@ -196,6 +218,30 @@ bool mu_pg_sql_set_slots(struct mu_pg_agent *agent, mu_pg_nodes nodes);
 void mu_pg_sql_find_hazards(struct mu_pg_agent *agent, struct mu_pg_hazards *ret_hazards);
 void mu_pg_sql_release_commits(struct mu_pg_agent *agent);
 bool mu_pg_sql_ensure_role(struct mu_pg_agent *agent);
+
+/* queue.c */
+
+struct mu_pg_archiver {
+    pid_t pid;
+    bool is_always;  /* It also runs on a standby. */
+    bool is_working; /* It has archived a file since its last failure. */
+    const char *failed_file;
+    uint64_t failures;
+};
+
+/* Lowers 'mark' to the files that wait for the archiver. */
+bool mu_pg_queue_lower_mark(struct mu_pg_agent *agent, struct mu_pg_mark *mark);
+/* Removes from the queue of a former primary what its successor has archived. */
+void mu_pg_queue_mark_done(struct mu_pg_agent *agent, const struct mu_pg_mark *mark);
+/* Deletes the archived files, or all if 'mark' is null. */
+void mu_pg_queue_clear_spool(struct mu_pg_agent *agent, const struct mu_pg_mark *mark);
+/* Queues the backlog of the earlier timelines, and records whether a part is missing. */
+bool mu_pg_queue_inherit(struct mu_pg_agent *agent, const struct mu_pg_archiver *archiver,
+                         const struct mu_pg_mark *mark);
+bool mu_pg_queue_record_gap(struct mu_pg_agent *agent, const struct mu_pg_mark *mark);
+/* Defers an inherited file that fails, and retries the deferred files. */
+void mu_pg_queue_unblock(struct mu_pg_agent *agent, const struct mu_pg_archiver *archiver);
+void mu_pg_queue_find_hazards(struct mu_pg_agent *agent, struct mu_pg_hazards *hazards);
 
 /* observe.c */
 

@@ -3,6 +3,7 @@
  * the status can be large, so they are read again only after an event. */
 
 #include <errno.h>
+#include <strings.h>
 
 #include "agents/pg/agent.h"
 #include "base/value.h"
@@ -191,9 +192,26 @@ status_read(struct mu_pg_agent *agent)
 }
 
 static bool
+is_stopping(const struct mu_doc_element *primitive)
+{
+    const struct mu_doc_element *clone = mu_doc_parent(primitive);
+
+    for (const struct mu_doc_element *one = clone; one; one = mu_doc_walk(one, clone)) {
+        const char *role = mu_doc_get(one, "value");
+
+        if (role && mu_text_equal_or_null(mu_doc_get(one, "name"), "target-role") &&
+            (strcasecmp(role, "Stopped") == 0 || strcasecmp(role, "Unpromoted") == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
 record_read(struct mu_pg_agent *agent)
 {
     struct muster_value *request = muster_request("cib");
+    const struct mu_doc_element *primitive;
     struct mu_doc *doc;
 
     (void)muster_set_flag(request, "status", false);
@@ -202,7 +220,9 @@ record_read(struct mu_pg_agent *agent)
         answer_drop(&agent->cib);
         return false;
     }
-    agent->is_deleted = !mu_doc_find(mu_doc_root(doc), agent->id);
+    primitive = mu_doc_find(mu_doc_root(doc), agent->id);
+    agent->is_deleted = !primitive;
+    agent->view.is_stopping = !primitive || is_stopping(primitive);
     mu_pg_decode(agent->arena, &agent->names, MU_PG_RECORD,
                  mu_doc_get(property_ensure(agent, doc), "value"), &agent->view.record);
     mu_doc_free(doc);
@@ -216,13 +236,20 @@ reports_read(struct mu_pg_agent *agent)
     const struct muster_value *one;
 
     cluster->known = cluster->online = 0;
+    cluster->mark = (struct mu_pg_mark){0};
     for (size_t i = 0; (one = item_get(agent->nodes, "nodes", i)); i++) {
         const char *name = muster_text(one, "name");
         const char *report = attribute_get(agent, one, "postgresql");
         const mu_pg_nodes node = !name    ? 0
                                  : report ? mu_pg_names_add(&agent->names, name)
                                           : mu_pg_names_find(&agent->names, name);
+        struct mu_pg_mark mark;
 
+        mu_pg_decode(agent->arena, &agent->names, MU_PG_MARK, attribute_get(agent, one, "archived"),
+                     &mark);
+        if (mark.term == cluster->record.term || mark.term + 1 == cluster->record.term) {
+            mu_pg_backlog_merge(&cluster->mark, &mark);
+        }
         cluster->known |= node;
         if (node && muster_is_true(one, "member")) {
             cluster->online |= node;

@@ -32,7 +32,7 @@ mu_pg_identity_write_service(struct mu_pg_agent *agent)
     const struct mu_errbuf error = agent->error;
     const char *path = getenv("PGSERVICEFILE");
     const char *own = path ? mu_pg_read_file(agent, "", path)
-                           : mu_pg_read_file(agent, agent->home, "." SERVICE_FILE);
+                           : mu_pg_read_file(agent, getenv("HOME"), "." SERVICE_FILE);
     const char *before = mu_pg_read_file(agent, agent->run_directory, SERVICE_FILE);
     const char *text =
         mu_text_make(agent->arena,

@@ -183,6 +183,7 @@ stop(struct mu_pg_agent *agent)
     }
     /* First, so that the primary stops waiting for this standby. */
     state_publish(agent, MU_PG_PHASE_ABSENT, NULL);
+    agent->skips_backlog = agent->requests && mu_pg_archive_has_successor(agent, 0);
     if (!is_foreign_server(agent) && !mu_pg_process_stop_server(agent, grace_choose(agent))) {
         return error_report(agent, OCF_ERR_GENERIC);
     }
@@ -207,15 +208,22 @@ static int
 demote(struct mu_pg_agent *agent)
 {
     const int64_t grace_ms = grace_choose(agent);
+    const int64_t deadline_ms = mu_clock_now().ms + operation.timeout_ms / 4;
 
     /* Clients are still served during this checkpoint, which shortens that of the shutdown. */
     if (grace_ms > 0 && agent->postmaster.is_ready) {
         agent->sql = mu_pg_sql_connect(agent, mu_pg_sql_make_local_conninfo(agent), "");
         (void)mu_pg_sql_query(agent, &agent->sql, operation.timeout_ms / 4, "CHECKPOINT");
+        agent->skips_backlog = mu_pg_archive_has_successor(agent, deadline_ms);
+    }
+    if (agent->skips_backlog) {
+        mu_pg_archive_pause(agent, operation.timeout_ms / 24);
     }
     if (!mu_pg_supervisor_stop(agent) || !mu_pg_process_stop_server(agent, grace_ms)) {
         return error_report(agent, OCF_ERR_GENERIC);
     }
+    agent->skips_backlog = false;
+    mu_pg_archive_publish_last_mark(agent);
     state_publish(agent, MU_PG_PHASE_STARTING, "starting");
     return supervisor_launch(agent) ? OCF_SUCCESS : error_report(agent, OCF_ERR_GENERIC);
 }
@@ -320,7 +328,6 @@ static bool
 user_switch(struct mu_pg_agent *agent, const struct mu_nss_user *user)
 {
     agent->user = (struct mu_spawn_user){user->uid, user->gid};
-    agent->home = user->home;
     (void)umask(022);
     return unsetenv("OCF_RESKEY_replication_password") == 0 && unsetenv("LANGUAGE") == 0 &&
            unsetenv("LC_ALL") == 0 && setenv("LC_MESSAGES", "C", 1) == 0 &&
@@ -349,7 +356,7 @@ main(int argc, char **argv)
 {
     static struct mu_arena lasting;
     static struct mu_arena scratch;
-    static struct mu_pg_agent agent = {.arena = &scratch};
+    static struct mu_pg_agent agent = {.arena = &scratch, .backlog = MU_PG_BACKLOG_INCOMPLETE};
     const char *name = argc == 2 ? argv[1] : "";
     const struct action *action =
         MU_FIND(one, actions, MU_COUNT(actions), mu_text_equal(one->name, name));

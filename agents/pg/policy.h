@@ -25,7 +25,9 @@ struct mu_pg_cluster_facts {
     mu_pg_nodes online;
     struct mu_pg_report reports[MU_PG_NODES_MAX]; /* Of the other online nodes. */
     uint64_t generation;                          /* Changes with each forced start. */
+    struct mu_pg_mark mark;                       /* The newest of this term or the last. */
     bool is_managed;
+    bool is_stopping;         /* The target role allows no primary. */
     bool is_promotion_forced; /* On this node, by the operator. */
 };
 

@@ -14,6 +14,7 @@
 #include "sys/file_io.h"
 
 enum { QUIT_MS = 1000, KILL_POLL_MS = 10, SEGMENT_NAME_LENGTH = 24, TIMELINE_LENGTH = 8 };
+enum { SHUTDOWN_POLL_MS = 100, LAST_SEGMENT_MS = 3000 };
 enum { PID_LINE, PORT_LINE = 3, SOCKET_LINE, STATUS_LINE = 7, LINES_COUNT };
 
 typedef MU_VEC(pid_t) pid_list;
@@ -140,6 +141,36 @@ mu_pg_process_kill_tools(struct mu_pg_agent *agent)
     return processes_kill(agent, agent->run_directory);
 }
 
+/* The WAL senders exit when their standbys have flushed the shutdown checkpoint. */
+static bool
+is_only_archiving(struct mu_pg_agent *agent)
+{
+    const pid_list pids = processes_list(agent, agent->params.pgdata);
+
+    for (size_t i = 0; i < pids.count; i++) {
+        const struct entry title = entry_read(pids.items[i], "cmdline");
+
+        if (pids.items[i] != agent->postmaster.pid && !strstr(title.text, ": archiver") &&
+            !strstr(title.text, ": logger")) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Returns whether the postmaster has exited. */
+static bool
+shutdown_await(struct mu_pg_agent *agent, struct pollfd postmaster, int64_t deadline_ms)
+{
+    while (agent->skips_backlog && mu_clock_now().ms + LAST_SEGMENT_MS < deadline_ms &&
+           poll(&postmaster, 1, SHUTDOWN_POLL_MS) <= 0) {
+        if (is_only_archiving(agent)) {
+            deadline_ms = mu_clock_now().ms + LAST_SEGMENT_MS;
+        }
+    }
+    return mu_pg_wait(agent, postmaster, deadline_ms);
+}
+
 bool
 mu_pg_process_stop_server(struct mu_pg_agent *agent, int64_t grace_ms)
 {
@@ -152,7 +183,7 @@ mu_pg_process_stop_server(struct mu_pg_agent *agent, int64_t grace_ms)
     fd = agent->postmaster.pid > 0 && grace_ms > 0 ? mu_spawn_pidfd(agent->postmaster.pid) : -1;
     if (fd >= 0) {
         (void)kill(agent->postmaster.pid, SIGINT);
-        if (!mu_pg_wait(agent, (struct pollfd){fd, POLLIN, 0}, mu_clock_now().ms + grace_ms)) {
+        if (!shutdown_await(agent, (struct pollfd){fd, POLLIN, 0}, mu_clock_now().ms + grace_ms)) {
             /* Unlike SIGKILL, this also reaches archive_command. */
             (void)kill(agent->postmaster.pid, SIGQUIT);
             (void)poll(&(struct pollfd){fd, POLLIN, 0}, 1, QUIT_MS);

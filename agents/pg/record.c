@@ -18,6 +18,7 @@ static const char *const data_names[] = {"intact",    "rewound", "copied", "fork
                                          "rewinding", "copying", NULL};
 static const char *const phase_names[] = {"absent",  "unavailable", "starting",
                                           "standby", "primary",     NULL};
+static const char *const backlog_names[] = {"unsupported", "off", "incomplete", "kept", NULL};
 
 enum { RECORD_FIELDS_COUNT = 13 };
 
@@ -51,6 +52,14 @@ static const struct field report_fields[] = {
     {"serial", NUMBER, offsetof(struct mu_pg_report, serial), NULL},
     {"position", NUMBER, offsetof(struct mu_pg_report, position), NULL},
     {"port", NUMBER, offsetof(struct mu_pg_report, port), NULL},
+    {"backlog", CHOICE, offsetof(struct mu_pg_report, backlog), backlog_names},
+};
+
+static const struct field mark_fields[] = {
+    {"primary", NODES, offsetof(struct mu_pg_mark, primary), NULL},
+    {"term", NUMBER, offsetof(struct mu_pg_mark, term), NULL},
+    {"timeline", NUMBER, offsetof(struct mu_pg_mark, timeline), NULL},
+    {"position", NUMBER, offsetof(struct mu_pg_mark, position), NULL},
 };
 
 static const struct {
@@ -61,6 +70,7 @@ static const struct {
     [MU_PG_RECORD] = {local_fields, RECORD_FIELDS_COUNT, sizeof(struct mu_pg_record)},
     [MU_PG_LOCAL] = {local_fields, MU_COUNT(local_fields), sizeof(struct mu_pg_local)},
     [MU_PG_REPORT] = {report_fields, MU_COUNT(report_fields), sizeof(struct mu_pg_report)},
+    [MU_PG_MARK] = {mark_fields, MU_COUNT(mark_fields), sizeof(struct mu_pg_mark)},
 };
 
 mu_pg_nodes

@@ -67,6 +67,22 @@ enum mu_pg_phase {
     MU_PG_PHASE_PRIMARY,
 };
 
+/* Whether a node has the WAL that the archive lacks, from worst to best; see backlog.h. */
+enum mu_pg_backlog {
+    MU_PG_BACKLOG_UNSUPPORTED, /* By release 0.4. */
+    MU_PG_BACKLOG_OFF,         /* Nothing is archived. */
+    MU_PG_BACKLOG_INCOMPLETE,
+    MU_PG_BACKLOG_KEPT,
+};
+
+/* How far a primary has archived. In its transient attribute, and on every node's disk. */
+struct mu_pg_mark {
+    mu_pg_nodes primary;
+    uint64_t term;     /* 0: there is no mark. */
+    uint64_t timeline; /* The history files up to this timeline are archived. */
+    uint64_t position; /* The segments before this position are archived. */
+};
+
 /* In a transient attribute, for the other nodes. */
 struct mu_pg_report {
     enum mu_pg_phase phase;
@@ -74,9 +90,10 @@ struct mu_pg_report {
     uint64_t serial;
     uint64_t position; /* Only of a holder that does not stream. */
     uint64_t port;
+    enum mu_pg_backlog backlog;
 };
 
-enum mu_pg_format { MU_PG_RECORD, MU_PG_LOCAL, MU_PG_REPORT };
+enum mu_pg_format { MU_PG_RECORD, MU_PG_LOCAL, MU_PG_REPORT, MU_PG_MARK };
 
 /* Adds 'name' if it is new. Returns 0 if it does not fit. */
 mu_pg_nodes mu_pg_names_add(struct mu_pg_names *names, const char *name);

@@ -445,18 +445,6 @@ location_prepare(struct mu_pg_agent *agent, const struct copy *copy, const char 
 }
 
 static bool
-parent_sync(struct mu_pg_agent *agent, const char *path)
-{
-    const int fd = open(mu_pg_make_path(agent, path, ".."), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const bool is_synced = fd >= 0 && fsync(fd) == 0;
-
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return is_synced;
-}
-
-static bool
 location_move(struct mu_pg_agent *agent, const char *path, const char *suffix)
 {
     const char *target = mu_text_make(agent->arena, "%s%s", path, suffix);
@@ -469,7 +457,8 @@ location_move(struct mu_pg_agent *agent, const char *path, const char *suffix)
     if (mu_text_equal(suffix, OLD_SUFFIX) && !directory_clear(agent, target)) {
         return false;
     }
-    return (rename(path, target) == 0 && mkdir(path, 0700) == 0 && parent_sync(agent, path)) ||
+    return (rename(path, target) == 0 && mkdir(path, 0700) == 0 &&
+            mu_pg_sync_file(agent, path, "..")) ||
            mu_pg_fail(agent, "cannot rename %s: %s; move its contents away", path, strerror(errno));
 }
 

@@ -285,9 +285,6 @@ risks_check(struct mu_pg_setup *setup)
     if (mu_text_equal(mu_pg_show(setup, "fsync"), "off")) {
         mu_pg_append(setup, "warnings", "with fsync = off, a power loss corrupts data; set it on");
     }
-    if (mu_text_equal(mu_pg_show(setup, "archive_mode"), "on")) {
-        mu_pg_append(setup, "warnings", "archive_mode = on can miss WAL in a failover; use always");
-    }
 }
 
 /* See mu_pg_start_server(). A value is not shown, because a command can contain a password. */

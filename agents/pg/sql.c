@@ -190,7 +190,8 @@ mu_pg_sql_find_hazards(struct mu_pg_agent *agent, struct mu_pg_hazards *ret_haza
     const struct mu_pg_rows rows = mu_pg_sql_query(
         agent, &agent->sql, MU_PG_QUERY_MS,
         "SELECT (SELECT min(slot_name) FROM pg_replication_slots, pg_control_checkpoint()"
-        "  WHERE NOT (" MU_PG_OWN_SLOT ") AND redo_lsn - restart_lsn > %" PRIu64 "),"
+        "  WHERE NOT (" MU_PG_OWN_SLOT ") AND slot_name <> '" MU_PG_ARCHIVE_SLOT "'"
+        "  AND redo_lsn - restart_lsn > %" PRIu64 "),"
         " EXISTS (SELECT FROM pg_db_role_setting, unnest(setconfig) one WHERE NOT pg_is_in_recovery()"
         "  AND one ~* '^synchronous_commit=(off|false|no|0|local|remote_write)$'),"
         " (SELECT min(name) FROM pg_settings WHERE source = 'command line' AND name ~ '^max_'),"

@@ -159,12 +159,15 @@ summary_publish(struct mu_pg_agent *agent, const char *error)
     struct mu_pg_summary summary = mu_pg_summary_make(&context, &agent->facts);
 
     if (agent->repair_state) {
-        summary = (struct mu_pg_summary){
-            .report = {MU_PG_PHASE_UNAVAILABLE, summary.report.term, summary.report.serial, 0, 0},
-            .score = MU_PG_SCORE_NEVER,
-            .state = agent->repair_state,
-            .progress = mu_text_make(agent->arena, "%d", agent->percent)};
+        summary =
+            (struct mu_pg_summary){.report = {.phase = MU_PG_PHASE_UNAVAILABLE,
+                                              .term = summary.report.term,
+                                              .serial = summary.report.serial},
+                                   .score = MU_PG_SCORE_NEVER,
+                                   .state = agent->repair_state,
+                                   .progress = mu_text_make(agent->arena, "%d", agent->percent)};
     }
+    summary.report.backlog = agent->backlog;
     summary.report.port = summary.report.phase == MU_PG_PHASE_PRIMARY ? agent->postmaster.port : 0;
     summary.problem = error ? mu_arena_strdup(agent->arena, error) : summary.problem;
     summary.notice = mu_pg_repair_describe_saved(agent);
@@ -239,6 +242,7 @@ error_select(const struct mu_pg_agent *agent)
     const char *error = loop.failed_action ? loop.failure.text : agent->error.text;
     const int64_t now_ms = mu_clock_now().ms;
 
+    error = *error ? error : agent->archive_error.text;
     if (!*error || loop.error_since_ms == 0) {
         loop.error_since_ms = *error ? now_ms : 0;
     }
@@ -275,10 +279,12 @@ housekeeping_run(struct mu_pg_agent *agent)
             mu_pg_sql_release_commits(agent);
         }
     }
+    mu_pg_archive_update(agent);
     if (mu_clock_now().ms - loop.reviewed_ms >= REVIEW_INTERVAL_MS) {
         loop.reviewed_ms = mu_clock_now().ms;
         (void)mu_pg_identity_write_service(agent);
         mu_pg_sql_find_hazards(agent, &loop.hazards);
+        mu_pg_queue_find_hazards(agent, &loop.hazards);
         if (is_primary && !agent->facts.progress.is_new) {
             files_scan(agent);
         }

@@ -21,6 +21,8 @@ recovery_target_action = promote"""
 class PostgresqlTest(LabTest):
     """Each test begins and ends with full redundancy, and with all acknowledged rows."""
 
+    settings = LEFTOVERS
+
     @classmethod
     def make_lab(cls):
         return Lab(3)
@@ -29,7 +31,7 @@ class PostgresqlTest(LabTest):
     def prepare_lab(cls):
         cls.database = Database(cls.lab)
         cls.addClassCleanup(cls.database.close)
-        cls.database.create(settings=LEFTOVERS)
+        cls.database.create(settings=cls.settings)
         cls.database.configure("standby_timeout=2s")
         cls.database.start_client()
 
@@ -160,6 +162,57 @@ class Rejoin(PostgresqlTest):
         self.recover()
         self.assertEqual(self.repairs(node), ["copying"])
         self.lab.wait(lambda: not self.lab.files(node, f"{DATA}.*"), "the old data is deleted")
+
+
+class Archive(PostgresqlTest):
+    """Each node has a part of the archive. As in PostgreSQL's manual, the command refuses a duplicate."""
+
+    settings = f"""archive_mode = on
+archive_command = 'while test -e /run/hang; do sleep 0.1; done; test ! -f {DATA}-%f && cp %p {DATA}-%f'
+wal_keep_size = 0"""
+
+    def make_backlog(self):
+        self.lab.shell(self.primary, "touch /run/hang")
+        return [self.database.execute(self.primary, "comment on table written is 'new';"
+                                      "select pg_walfile_name(pg_switch_wal())")[0] for _ in range(4)]
+
+    def recycle_wal(self):
+        for node in self.primary, *self.standbys:
+            self.await_attribute(node, "postgresql", "backlog=kept")
+            self.database.execute(node, "checkpoint")
+
+    def digests(self, node, prefix, names):
+        return self.lab.shell(node, "".join(f"cksum <{prefix}{name};" for name in names), check=False)
+
+    def test_a_new_standby_inherits_the_backlog_in_a_switchover(self):
+        old, new = self.primary, self.standbys[0]
+        self.standby(new)
+        self.as_postgres(new, "rm -r $PGDATA")
+        names = self.make_backlog()
+        expected = self.digests(old, f"{DATA}/pg_wal/", names)
+        self.online(new)
+        self.recover()
+        self.recycle_wal()
+        self.good("resource", "move", CLONE, new)
+        self.lab.wait(lambda: self.digests(new, f"{DATA}-", names) == expected, "the backlog is archived")
+        self.lab.shell(old, "rm /run/hang")
+        self.recover()
+        self.assertEqual(self.repairs(old), [])
+        self.assertFalse(self.lab.files(new, f"{STATE}/archive-gap"))
+
+    def test_a_duplicate_does_not_block_the_backlog_after_a_failover(self):
+        old, (duplicate, *names) = self.primary, self.make_backlog()
+        expected = self.digests(old, f"{DATA}/pg_wal/", names)
+        for node in self.standbys:
+            self.as_postgres(node, f"touch $PGDATA-{duplicate}")
+        self.recycle_wal()
+        self.lab.cut(old)
+        new = self.lab.wait(self.database.find_primary, "a failover")
+        self.lab.boot(old)
+        self.lab.wait(lambda: self.digests(new, f"{DATA}-", names) == expected, "the backlog is archived")
+        for node in self.standbys:
+            self.as_postgres(node, f"rm $PGDATA-{duplicate}")
+        self.lab.wait_online()
 
 
 class Modes(PostgresqlTest):

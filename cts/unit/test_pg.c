@@ -5,6 +5,7 @@
 #include <check.h>
 #include <stdlib.h>
 
+#include "agents/pg/backlog.h"
 #include "agents/pg/peers.h"
 #include "agents/pg/summary.h"
 #include "agents/pg/syntax.h"
@@ -220,6 +221,73 @@ START_TEST(a_standby_whose_slot_is_taken_is_no_candidate)
     ck_assert_int_eq(mu_pg_summary_make(&context, &node).report.phase, MU_PG_PHASE_STARTING);
     node.server.is_streaming = true;
     ck_assert_int_eq(mu_pg_summary_make(&context, &node).report.phase, MU_PG_PHASE_STANDBY);
+}
+END_TEST
+
+START_TEST(the_backlog_starts_at_the_oldest_file_that_recovery_needs)
+{
+    static const char *const files[] = {"000000020000000100000005.ready",
+                                        "000000020000000100000007.ready",
+                                        "000000020000000100000004.done",
+                                        "000000010000000100000002.partial.ready",
+                                        "000000010000000100000001.00000028.backup.ready",
+                                        "00000003.history.ready",
+                                        "0",
+                                        NULL};
+    struct mu_pg_mark mark = {.term = 5, .timeline = 4, .position = 0x109000000};
+
+    for (const char *const *name = files; *name; name++) {
+        const struct mu_pg_wal_file file = mu_pg_backlog_parse_name(*name, ".ready", 16 << 20);
+
+        mu_pg_backlog_add(&mark, &file);
+    }
+    mu_pg_backlog_merge(&mark, &(struct mu_pg_mark){.term = 4, .position = UINT64_MAX});
+    mu_pg_backlog_merge(&mark, &(struct mu_pg_mark){.term = 5, .position = 1});
+    ck_assert_str_eq(mu_pg_encode(&arena, &names, MU_PG_MARK, &mark),
+                     "term=5 timeline=2 position=4378853376");
+    mu_pg_backlog_merge(&mark, &(struct mu_pg_mark){.term = 6, .position = 1});
+    ck_assert_uint_eq(mark.position, 1);
+}
+END_TEST
+
+static bool
+is_inherited(const char *history, const char *name)
+{
+    const struct mu_pg_wal_file file = mu_pg_backlog_parse_name(name, "", 16 << 20);
+
+    return mu_pg_backlog_is_inherited(history, &file);
+}
+
+START_TEST(only_complete_files_of_the_own_history_are_inherited)
+{
+    static const char history[] = "1\t0/30000A0\treason\n\n3\t0/6000000\treason\n";
+
+    ck_assert_uint_eq(mu_pg_backlog_find_start(history), 0x6000000);
+    ck_assert(is_inherited(history, "000000010000000000000002"));
+    ck_assert(!is_inherited(history, "000000010000000000000003"));
+    ck_assert(!is_inherited(history, "000000020000000000000004"));
+    ck_assert(is_inherited(history, "000000030000000000000005"));
+    ck_assert(!is_inherited(history, "000000030000000000000006"));
+    ck_assert(is_inherited(history, "00000003.history"));
+    ck_assert(!is_inherited(history, "00000004.history"));
+}
+END_TEST
+
+START_TEST(a_backlog_is_left_only_to_holders_that_keep_it)
+{
+    standby_init();
+    ck_assert_int_eq(mu_pg_backlog_check_successors(&node.cluster, SELF),
+                     MU_PG_BACKLOG_UNSUPPORTED);
+    node.cluster.reports[1].backlog = MU_PG_BACKLOG_KEPT;
+    ck_assert_int_eq(mu_pg_backlog_check_successors(&node.cluster, SELF), MU_PG_BACKLOG_KEPT);
+    node.cluster.is_stopping = true;
+    ck_assert_int_eq(mu_pg_backlog_check_successors(&node.cluster, SELF), MU_PG_BACKLOG_OFF);
+    node.cluster.is_stopping = false;
+    node.cluster.record.holders |= THIRD;
+    ck_assert_int_eq(mu_pg_backlog_check_successors(&node.cluster, SELF),
+                     MU_PG_BACKLOG_UNSUPPORTED);
+    node.cluster.record.holders = SELF;
+    ck_assert_int_eq(mu_pg_backlog_check_successors(&node.cluster, SELF), MU_PG_BACKLOG_OFF);
 }
 END_TEST
 
@@ -440,6 +508,9 @@ main(void)
     tcase_add_test(tests, no_loss_is_advised_while_a_holder_starts);
     tcase_add_test(tests, the_lag_of_a_stalled_standby_is_unknown);
     tcase_add_test(tests, a_standby_whose_slot_is_taken_is_no_candidate);
+    tcase_add_test(tests, the_backlog_starts_at_the_oldest_file_that_recovery_needs);
+    tcase_add_test(tests, only_complete_files_of_the_own_history_are_inherited);
+    tcase_add_test(tests, a_backlog_is_left_only_to_holders_that_keep_it);
     tcase_add_test(tests, a_holder_leaves_before_its_repair);
     tcase_add_test(tests, a_promotion_seals_before_a_start);
     tcase_add_test(tests, a_restored_record_outranks_the_lost_changes);

@@ -34,7 +34,7 @@ attribute_prefix_length(const char *text, size_t length)
         MU_UPDATE_MARK_RETURN,   MU_FAILURE_MARK_SERIES, MU_FAILURE_MARK_STOPS,
         MU_FAILURE_MARK_DRILL,   MU_OUTSIDE_CHECK_LOST,  MU_OUTSIDE_CHECK_UNKNOWN,
         MU_OUTSIDE_CHECK_PASSED, MU_REPLICATION_MARKS,   "readable-",
-        "force-promote-"};
+        "force-promote-",        "archived-"};
 
     for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
         if (length > strlen(prefixes[i]) && strncmp(text, prefixes[i], strlen(prefixes[i])) == 0) {
