@@ -92,12 +92,18 @@ on_computed(struct mu_sim *sim, const struct mu_sim_event *event)
         return;
     }
     sim->procedures.runners[node].reviewed_ms = step->reviewed_ms;
-    if (step->is_disruptive && step->entry.update.size + step->request.xml.size > 0) {
+    if ((step->is_disruptive || step->drain_owner != 0) && !mu_procedure_step_is_empty(step)) {
         mu_sim_story_tell(sim, node, "submits a disruptive step %s", step->request.message);
         mu_check_repeats_note_change(sim);
     }
     if (step->entry.update.size > 0) {
         mu_sim_procedure_submit(sim, node, &step->entry);
+    }
+    for (uint32_t i = 0; i < step->attributes_count; i++) {
+        step->attributes[i].request = mu_sim_client_next_unawaited(sim);
+        mu_sim_node_push(
+            sim, node,
+            &(struct mu_event){.type = MU_EVENT_REQUEST, .request = step->attributes[i]});
     }
     if (step->request.xml.size > 0) {
         step->request.request = mu_sim_client_next_unawaited(sim);

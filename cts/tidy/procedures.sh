@@ -26,6 +26,7 @@ restrict 'MU_PROCEDURE_(UPDATE|BALANCE|DRAIN|REMOVAL|DRILL)\>' \
     'lib/(job|procedure|api|show)/|tools/' 'the daemon and recovery know no kind of procedure'
 restrict 'procedures\.current' 'lib/(job|procedure)/' \
     'call mu_procedure_find_active() or mu_procedure_find_conflict()'
+restrict '\<mu_drain_step\(' 'lib/procedure/|tools/muster/node/drain_follow.c' 'call mu_procedure_step()'
 restrict '\<mu_drill_step\(' 'lib/procedure/|tools/muster/drill/live_drill.c' 'call mu_procedure_step()'
 if grep -l 'state->fences' lib/procedure/*.c | grep -v /procedure_inspect.c >&2; then
     echo 'in these files: call mu_procedure_find_fencing()' >&2

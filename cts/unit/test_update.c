@@ -18,6 +18,7 @@
 #include "replica/feature.h"
 #include "replica/job_context.h"
 #include "replica/job_health.h"
+#include "replica/safety.h"
 #include "replica/state_dump.h"
 #include "show/balance.h"
 #include "show/show.h"
@@ -1134,6 +1135,216 @@ START_TEST(test_a_member_of_release_0_3_gets_only_what_it_can_read)
 }
 END_TEST
 
+/* ---- Drains that the cluster directs ---- */
+
+/* Sends a request about the drain of 'owner' as 'user'. Returns the error or the result. */
+static const char *
+drain_send(const char *user, const char *action, unsigned owner, const char *fields)
+{
+    struct mu_api_credentials who = {.uid = strcmp(user, "root") != 0, .may_change = true};
+    json_auto_t *request = json_loads(
+        mu_text_make(&scratch, "{\"action\": \"%s\", \"kind\": \"drain\", \"owner\": %u%s}", action,
+                     owner, fields),
+        0, NULL);
+    json_auto_t *result = NULL;
+    struct mu_authorize_client client;
+    struct mu_errbuf err = {0};
+    struct mu_job_entry entry;
+    struct mu_acl_view view = {0};
+    char text[512] = "";
+    int r;
+
+    (void)mu_text_format(who.user, sizeof(who.user), "%s", user);
+    mu_acl_view_init(&view);
+    client = mu_authorize_client(&view, &state, &who, state.wall_ms);
+    r = mu_procedure_request_read(request, &client, &scratch, &entry, &err);
+    result = mu_procedure_request_make_result(request, &client, state.wall_ms, &scratch);
+    mu_acl_view_done(&view);
+    if (r > 0) {
+        ck_assert_int_eq(commit(entry), 0);
+        return "stored";
+    }
+    (void)json_dumpb(json_object_get(result, "drain"), text, sizeof(text) - 1, 0);
+    return mu_arena_strdup(&scratch, r < 0 ? err.text : text);
+}
+
+#define DRAIN(node, options) \
+    ", \"node\": \"" node "\", \"duration_ms\": 600000, \"drain\": {" options "}"
+
+static void
+request_commit(const struct mu_request *request)
+{
+    const char *text;
+
+    ck_assert_msg(mu_state_dump_change(&state, request, state.wall_ms, &scratch, &text) == 0, "%s",
+                  text);
+}
+
+/* Makes all steps that are due, and returns the stage of the drain of owner 1. */
+static const char *
+drain_advance(int64_t minutes)
+{
+    for (unsigned i = 0;; i++) {
+        struct mu_procedure_step step;
+
+        advance(i == 0 ? minutes : 0);
+        step = step_compute();
+        if (mu_procedure_step_is_empty(&step)) {
+            return mu_drain_record_stage_name(
+                mu_procedure_find_drain(&state.jobs.procedures, 1)->progress.stage);
+        }
+        ck_assert_uint_lt(i, STEPS_MAX);
+        request_commit(step.attributes_count > 0 ? &step.attributes[0] : &step.request);
+    }
+}
+
+static bool
+is_standby(void)
+{
+    return mu_safety_is_said_of(&state, &state.nodes[0], "standby");
+}
+
+/* The user ann may put only n1 in standby, and cannot see the resources. */
+static void
+operator_configure(void)
+{
+    config_replace("</cluster_property_set>",
+                   "<nvpair id='a' name='enable-acl' value='true'/></cluster_property_set>");
+    config_replace("<constraints/>",
+                   "<constraints/><acls><acl_role id='r'>"
+                   "<acl_permission id='w' kind='write' xpath='//node[@id=1]'/></acl_role>"
+                   "<acl_target id='ann'><role id='r'/></acl_target></acls>");
+}
+
+START_TEST(test_a_drain_needs_no_client)
+{
+    start("");
+    state.jobs.update = (struct mu_update){0};
+    (void)mu_state_set_attribute(&state, &state.nodes[0], "standby", "off");
+    ck_assert_str_eq(drain_send("root", "start", 1, DRAIN("n1", "")), "stored");
+    ck_assert_str_eq(drain_advance(2), "moving");
+    ck_assert_int_eq(procedure_send("start", "drain", 2), -EBUSY);
+    advance(4);
+    ck_assert(!mu_procedure_must_evict_tasks(&state.jobs, "n1", state.wall_ms));
+    advance(1);
+    ck_assert(mu_procedure_must_evict_tasks(&state.jobs, "n1", state.wall_ms));
+    if (_i == 0) {
+        finish(0);
+    } else if (_i == 1) {
+        fencing_add();
+    }
+    ck_assert_str_eq(drain_advance(5), ((const char *[]){"empty", "stopped", "occupied"})[_i]);
+    ck_assert(is_standby() && !mu_procedure_is_in_progress(&state));
+    ck_assert_str_eq(drain_send("root", "finish", 1, ""), "stored");
+    ck_assert_uint_eq(state.jobs.procedures.drains_count, 0);
+}
+END_TEST
+
+static void
+replica_add(uint32_t node_id, const char *task, const char *replication)
+{
+    const struct mu_state_history key = {
+        .node_id = node_id, .op = {"db", task, 0}, .agent = {"ocf", "heartbeat", "Stateful"}};
+
+    mu_state_put_history(&state, &key)->call_id = 1;
+    (void)mu_state_set_attribute(&state, &state.nodes[node_id - 1], "master-db", "10");
+    (void)mu_state_set_attribute(&state, &state.nodes[node_id - 1], "replication-state-db",
+                                 replication);
+}
+
+START_TEST(test_a_restricted_drain_waits_for_a_hidden_replica)
+{
+    configure(
+        "<master id='dbs'><primitive id='db' class='ocf' provider='heartbeat' type='Stateful'/></master>");
+    config_replace("symmetric-cluster", "stop-all-resources");
+    operator_configure();
+    replica_add(1, "promote", "primary");
+    replica_add(2, "start", "catchup");
+    ck_assert_str_eq(drain_send("ann", "start", 1, DRAIN("n2", "")), "{}");
+    ck_assert_str_eq(drain_send("ann", "start", 1, DRAIN("n1", "")), "stored");
+    ck_assert_str_eq(drain_advance(1), "waiting");
+    ck_assert_ptr_nonnull(strstr(drain_send("root", "check", 1, ", \"node\": \"n1\""), "db"));
+    ck_assert_ptr_nonnull(strstr(drain_send("ann", "check", 1, ", \"node\": \"n1\""),
+                                 "...\\\" would accept no writes"));
+    ck_assert_str_eq(drain_send("bob", "cancel", 1, ""), "{}");
+    if (_i < 2) {
+        replica_add(2, "start", "sync");
+    }
+    if (_i == 1) {
+        config_replace("'write'", "'read'");
+    }
+    ck_assert_str_eq(drain_advance(9), _i == 0 ? "occupied" : "refused");
+    ck_assert_int_eq(is_standby(), _i == 0);
+    ck_assert_pstr_eq(mu_state_get_attribute(&state.nodes[1], "#drained-db"),
+                      _i == 0 ? "n1" : NULL);
+}
+END_TEST
+
+START_TEST(test_a_drain_that_has_ended_sets_no_standby)
+{
+    const struct mu_procedure_input input = {.state = &state, .is_coordinator = true};
+    struct mu_procedure_step step;
+
+    if (_i == 0) {
+        ck_assert_int_eq(procedure_send("start", "removal", 1), 0);
+    }
+    ck_assert_str_eq(drain_send("root", "start", 1, DRAIN("n1", "\"base\": \"0.0\"")), "stored");
+    advance(0);
+    step = step_compute();
+    ck_assert(step.request.xml.size > 0 && mu_procedure_step_is_valid(&step, &input));
+    if (_i < 2) {
+        ck_assert_int_eq(procedure_send(_i == 0 ? "finish" : "cancel", current_kind(), _i == 0), 0);
+    } else {
+        state.config_index++;
+    }
+    ck_assert_str_eq(drain_advance(0), _i < 2 ? "cancelled" : "outdated");
+    ck_assert(!is_standby() && !mu_procedure_step_is_valid(&step, &input));
+}
+END_TEST
+
+START_TEST(test_a_drain_outlasts_the_one_that_it_has_joined)
+{
+    operator_configure();
+    start("");
+    state.jobs.update = (struct mu_update){0};
+    ck_assert_str_eq(drain_send("root", "start", 2, DRAIN("n1", "\"ignore_tasks\": true")),
+                     "stored");
+    ck_assert_str_eq(drain_send("ann", "start", 1, DRAIN("n1", "")), "stored");
+    ck_assert_str_eq(state.jobs.procedures.current.user, "root");
+    ck_assert_str_eq(drain_advance(0), "moving");
+    ck_assert_int_eq(mu_procedure_find_drain(&state.jobs.procedures, 2)->progress.stage,
+                     MU_DRAIN_EMPTY);
+    ck_assert_str_eq(state.jobs.procedures.current.user, "ann");
+}
+END_TEST
+
+START_TEST(test_a_member_of_release_0_4_leaves_a_drain_to_its_client)
+{
+    struct mu_job_entry step;
+
+    ck_assert_str_eq(drain_send("root", "start", 1, DRAIN("n1", "")), "stored");
+    step = step_make();
+    state.members[1].feature_level = MU_FEATURE_DIRECTED_DRAIN - 1;
+    mu_apply_procedures_downgrade(&(struct mu_apply){.state = &state, .scratch = &scratch});
+    ck_assert_int_eq(commit(step), -EAGAIN);
+    ck_assert_str_eq(drain_send("root", "start", 1, DRAIN("n1", "")), "stored");
+    ck_assert_uint_eq(state.jobs.procedures.drains_count, 0);
+    ck_assert_str_eq(current_kind(), "drain");
+    ck_assert_str_eq(drain_send("root", "finish", 1, ""), "stored");
+    ck_assert_str_eq(current_kind(), "none");
+}
+END_TEST
+
+static void
+drain_tests_add(TCase *tests)
+{
+    tcase_add_loop_test(tests, test_a_drain_needs_no_client, 0, 3);
+    tcase_add_loop_test(tests, test_a_restricted_drain_waits_for_a_hidden_replica, 0, 3);
+    tcase_add_loop_test(tests, test_a_drain_that_has_ended_sets_no_standby, 0, 3);
+    tcase_add_test(tests, test_a_drain_outlasts_the_one_that_it_has_joined);
+    tcase_add_test(tests, test_a_member_of_release_0_4_leaves_a_drain_to_its_client);
+}
+
 static void
 fencing_tests_add(TCase *tests)
 {
@@ -1212,6 +1423,7 @@ main(void)
     tcase_add_test(tests, test_the_status_names_what_releases_a_node);
     tcase_add_test(tests, test_no_node_reboots_while_another_has_left);
     fencing_tests_add(tests);
+    drain_tests_add(tests);
     drill_tests_add(tests);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);

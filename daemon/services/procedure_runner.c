@@ -111,6 +111,9 @@ step_submit(struct mu_procedure_runner *runner, struct mu_arena *arena)
     if (step.entry.update.size > 0) {
         (void)runner->config.submit_entry(runner->config.user, 0, &step.entry);
     }
+    for (uint32_t i = 0; i < step.attributes_count; i++) {
+        (void)runner->config.submit_request(runner->config.user, &step.attributes[i]);
+    }
     if (step.request.xml.size > 0) {
         mu_log(step.is_warning ? MU_TRACE_WARNING : MU_TRACE_INFO, "%s", step.request.message);
         (void)runner->config.submit_request(runner->config.user, &step.request);

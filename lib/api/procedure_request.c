@@ -6,6 +6,7 @@
 #include "api/drill_field.h"
 #include "base/field.h"
 #include "model/acl_override.h"
+#include "procedure/drain_director.h"
 #include "procedure/drill_override.h"
 #include "procedure/drill_step.h"
 #include "procedure/procedure_inspect.h"
@@ -13,8 +14,10 @@
 #include "replica/feature.h"
 #include "replica/job_context.h"
 #include "show/balance.h"
+#include "show/show.h"
 
 enum { ACTION_CHECK = MU_PROCEDURE_CANCEL + 1, ENTRY_SIZE_MAX = 16 << 10 };
+#define DATE_MS_MAX INT64_C(253402300799999) /* The end of the year 9999. */
 
 static bool
 owns_drill(const struct mu_authorize_client *client, uint64_t owner)
@@ -77,14 +80,97 @@ fencing_find(const json_t *json, const struct mu_state *state, struct mu_arena *
                : NULL;
 }
 
+/* Only its user may follow or end a drain, unless the client is not restricted. */
+static const struct mu_drain_record *
+own_drain_find(const struct mu_authorize_client *client, uint64_t owner)
+{
+    const struct mu_drain_record *drain =
+        mu_procedure_find_drain(&client->state->jobs.procedures, owner);
+
+    return drain && (!client->view || client->view->is_writer ||
+                     strcmp(drain->user, client->who->user) == 0)
+               ? drain
+               : NULL;
+}
+
+static bool
+can_direct_drain(const struct mu_authorize_client *client)
+{
+    return mu_state_level(client->state) >= MU_FEATURE_DIRECTED_DRAIN && client->state->config &&
+           !client->who->remote_node[0];
+}
+
+static json_t *
+drain_show(const json_t *json, const struct mu_authorize_client *client, struct mu_arena *arena)
+{
+    const struct mu_drain_record *drain =
+        own_drain_find(client, (uint64_t)mu_field_number(json, "owner"));
+
+    if (!drain) {
+        return can_direct_drain(client) ? json_object() : NULL;
+    }
+    return json_pack("{s:s, s:s*, s:s*}", "stage",
+                     mu_drain_record_stage_name(drain->progress.stage), "obstacle",
+                     text_redact(client, drain->progress.obstacle, arena), "incident",
+                     text_redact(client, drain->progress.incident, arena));
+}
+
 json_t *
 mu_procedure_request_make_result(const json_t *json, const struct mu_authorize_client *client,
                                  int64_t wall_ms, struct mu_arena *arena)
 {
-    return json_pack("{s:I, s:I, s:s*, s:s*}", "now_ms", (json_int_t)wall_ms, "mark",
+    return json_pack("{s:I, s:I, s:s*, s:s*, s:o*}", "now_ms", (json_int_t)wall_ms, "mark",
                      (json_int_t)mu_procedure_mark_start(client->state), "fencing",
                      text_redact(client, fencing_find(json, client->state, arena), arena), "drill",
-                     drill_find(json, client, arena));
+                     drill_find(json, client, arena), "drain", drain_show(json, client, arena));
+}
+
+static const char *
+message_clean(const char *message, struct mu_arena *arena)
+{
+    return mu_text_clean(arena, mu_text_make(arena, "%.*s", MU_CHANGE_TEXT_SIZE_MAX - 1, message),
+                         MU_TEXT_LINE);
+}
+
+/* Turns 'request' into the start of a drain that the cluster directs, if it can. Returns 0 or a
+ * negative errno. */
+static int
+drain_read(json_t *json, const struct mu_authorize_client *client, struct mu_arena *arena,
+           struct mu_procedure_request *request, struct mu_errbuf *err)
+{
+    const char *message = "";
+    const char *base = NULL;
+    json_int_t end_ms = 0;
+    int is_job = 0;
+    int is_strict = 0;
+
+    if (request->kind != MU_PROCEDURE_DRAIN || request->action != MU_PROCEDURE_START ||
+        json_unpack(json, "{s?s, s?s, s?I, s?b, s?b!}", "message", &message, "base", &base,
+                    "until_ms", &end_ms, "ignore_tasks", &is_job, "strict", &is_strict) < 0 ||
+        end_ms < 0 || end_ms > DATE_MS_MAX) {
+        mu_errbuf_set(err, "invalid options of a drain; see muster-api(7)");
+        return -EINVAL;
+    }
+    if (base && strcmp(base, mu_show_revision_name(client->state, arena, false)) != 0) {
+        mu_errbuf_set(err, "the configuration was modified after the base revision of the drain");
+        return -ESTALE;
+    }
+    if (can_direct_drain(client) && mu_config_find_node(client->state->config, request->node)) {
+        *request = mu_drain_director_make_start(
+            client->state,
+            (struct mu_drain_record){.owner = request->owner,
+                                     .node = request->node,
+                                     .timeout_ms = request->duration_ms,
+                                     .standby_end_ms = end_ms,
+                                     .needs_same_config = base != NULL,
+                                     .is_job = is_job != 0,
+                                     .is_strict = is_strict != 0,
+                                     .is_restricted = client->view != NULL,
+                                     .user = request->user,
+                                     .groups = client->view ? client->view->user.groups : "",
+                                     .message = message_clean(message, arena)});
+    }
+    return 0;
 }
 
 /* The client supplies only the plan. Returns whether it is valid. */
@@ -104,11 +190,22 @@ drill_read(const char *text, const struct mu_acl_view *view, struct mu_arena *ar
     drill->resource = mu_text_clean(arena, drill->resource, MU_TEXT_LINE);
     drill->origin = request->node;
     drill->user = request->change.user;
-    drill->message = mu_text_clean(
-        arena, mu_text_make(arena, "%.*s", MU_CHANGE_TEXT_SIZE_MAX - 1, drill->message),
-        MU_TEXT_LINE);
+    drill->message = message_clean(drill->message, arena);
     drill->progress = (struct mu_drill_progress){0};
     return true;
+}
+
+/* Returns the node of the drain of 'owner'. The replicas end a drain only by its owner and node. */
+static const char *
+drained_node_find(const struct mu_state *state, uint64_t owner)
+{
+    const struct mu_drain_record *drain = mu_procedure_find_drain(&state->jobs.procedures, owner);
+    const struct mu_procedure first = mu_procedure_find_active(&state->jobs, state->wall_ms);
+
+    if (drain) {
+        return drain->node;
+    }
+    return first.kind == MU_PROCEDURE_DRAIN && first.owner == owner ? first.node : "";
 }
 
 /* Returns the action, or -EINVAL. */
@@ -144,6 +241,9 @@ fields_read(const json_t *json, const struct mu_authorize_client *client, struct
     }
     request->action =
         action == ACTION_CHECK ? MU_PROCEDURE_START : (enum mu_procedure_action)action;
+    if (!name && request->kind == MU_PROCEDURE_DRAIN && action != MU_PROCEDURE_START) {
+        request->node = drained_node_find(client->state, request->owner);
+    }
     return action == MU_PROCEDURE_START &&
                    (!node || request->duration_ms <= 0 || request->duration_ms > INT32_MAX ||
                     (request->kind == MU_PROCEDURE_BALANCE) !=
@@ -189,13 +289,14 @@ static bool
 may_start_drill(const struct mu_authorize_client *client, struct mu_drill_record drill,
                 struct mu_arena *arena)
 {
+    const struct mu_procedure_edit edit = mu_drill_override_make_edit(&drill);
     struct mu_request fence = {.type = MU_REQUEST_FENCE, .node = drill.origin};
     struct mu_errbuf err = {0};
 
     drill.progress.stage = MU_DRILL_LEAVING;
     drill.progress.until_ms = client->state->wall_ms + MU_DRILL_LIFETIME_MS;
     return client->view->is_open &&
-           mu_drill_override_is_permitted(&drill, client->view->cib, arena) &&
+           mu_procedure_edit_is_permitted(&edit, client->view->cib, arena) &&
            (drill.method != MU_DRILL_FENCE ||
             mu_authorize_change(client, NULL, &fence, arena, &err) == 0);
 }
@@ -219,6 +320,16 @@ may_record_procedure(const struct mu_authorize_client *client,
         return request->drill.owner != 0
                    ? may_start_drill(client, request->drill, arena)
                    : request->action != MU_PROCEDURE_START && owns_drill(client, request->owner);
+    }
+    if (request->drain.owner != 0) {
+        const struct mu_procedure_edit edit = mu_drain_director_make_edit(&request->drain);
+
+        return mu_acl_override_may_set(arena, view->cib, &view->user, request->node, "standby") &&
+               mu_procedure_edit_is_permitted(&edit, view->cib, arena);
+    }
+    if (mu_procedure_find_drain(&client->state->jobs.procedures, request->owner)) {
+        return request->kind == MU_PROCEDURE_DRAIN && request->action != MU_PROCEDURE_START &&
+               own_drain_find(client, request->owner);
     }
     /* Such a user joins the drain of another user, and does not replace it. */
     return request->kind == MU_PROCEDURE_DRAIN &&
@@ -261,6 +372,7 @@ mu_procedure_request_read(const json_t *json, const struct mu_authorize_client *
     struct mu_procedure_request request;
     const int action = fields_read(json, client, arena, &request);
     const char *drill = mu_field_text(json, "drill");
+    json_t *drain = json_object_get(json, "drain");
     int error;
 
     *ret_entry = mu_procedure_make_entry(request, arena);
@@ -283,7 +395,11 @@ mu_procedure_request_read(const json_t *json, const struct mu_authorize_client *
                       "invalid plan of a live drill; compare versions with \"muster version\"");
         return -EINVAL;
     }
-    if (drill && !client->who->remote_node[0]) {
+    error = json_is_object(drain) ? drain_read(drain, client, arena, &request, err) : 0;
+    if (error) {
+        return error;
+    }
+    if ((drill || drain) && !client->who->remote_node[0]) {
         *ret_entry = mu_procedure_make_entry(request, arena);
     }
     error = request.action == MU_PROCEDURE_START

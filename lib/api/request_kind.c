@@ -102,6 +102,7 @@ static const struct mu_request_kind kinds[] = {
                 {"mark", MU_API_NUMBER, false},
                 {"duration_ms", MU_API_NUMBER, false},
                 {"move", MU_API_OBJECT, false},
+                {"drain", MU_API_OBJECT, false},
                 TEXT("drill")}},
     {.name = "jobs",
      .cost = MU_COST_JOBS,

@@ -466,17 +466,19 @@ visit_control(struct mu_archive *archive, struct mu_job_entry *entry)
     }
 }
 
-/* Release 0.3 would accept a gated record and then apply it differently, so its action is written
- * as one that 0.3 cannot decode. */
+/* An older release would accept a gated record and then apply it differently, so its action is
+ * written as one that the release cannot decode. */
 static void
 visit_procedure_entry(struct mu_archive *archive, struct mu_job_entry *entry)
 {
     enum { ACTIONS = MU_UPDATE_STEP + 1 };
-    const unsigned value =
-        entry->action + (archive->writer && mu_procedure_needs_feature_level(entry) ? ACTIONS : 0U);
+    unsigned value = entry->action;
 
+    if (archive->writer && mu_procedure_needs_feature_level(entry)) {
+        value += mu_procedure_is_drain_entry(entry) ? 2U * ACTIONS : ACTIONS;
+    }
     entry->has_options = true;
-    entry->action = (enum mu_update_action)(mu_archive_enum(archive, value, 2 * ACTIONS) % ACTIONS);
+    entry->action = (enum mu_update_action)(mu_archive_enum(archive, value, 3 * ACTIONS) % ACTIONS);
     mu_archive_span(archive, &entry->update);
 }
 

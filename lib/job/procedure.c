@@ -4,11 +4,13 @@
 #include <errno.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "job/job_private.h"
 
 enum { CLOCK_SKEW_MS = 60000 }; /* Between two coordinators. */
+enum { DRAINS_MAX = 16 };
 
 bool
 mu_procedure_is_unexpired(const struct mu_procedure *procedure, int64_t wall_ms)
@@ -32,6 +34,18 @@ mu_procedure_find_active(const struct mu_jobs *jobs, int64_t wall_ms)
                                      .user = "root"};
     }
     return (struct mu_procedure){.node = ""};
+}
+
+const struct mu_drain_record *
+mu_procedure_find_drain(const struct mu_procedures *record, uint64_t owner)
+{
+    return MU_FIND(one, record->drains, record->drains_count, one->owner == owner);
+}
+
+bool
+mu_procedure_has_open_drain(const struct mu_procedures *record)
+{
+    return MU_ANY(one, record->drains, record->drains_count, mu_drain_record_is_open(one));
 }
 
 static bool
@@ -84,6 +98,12 @@ mu_procedure_must_evict_tasks(const struct mu_jobs *jobs, const char *node, int6
     const struct mu_procedure *drain = &jobs->procedures.current;
     const struct mu_drill_record *drill = &jobs->procedures.drill;
 
+    if (drain->kind == MU_PROCEDURE_DRAIN &&
+        mu_procedure_find_drain(&jobs->procedures, drain->owner)) {
+        return MU_ANY(one, jobs->procedures.drains, jobs->procedures.drains_count,
+                      one->progress.stage == MU_DRAIN_MOVING && strcmp(one->node, node) == 0 &&
+                          wall_ms - one->progress.since_ms >= one->timeout_ms / 2);
+    }
     if (mu_procedure_has_drill(&jobs->procedures)) {
         return mu_drill_record_is_draining(drill) && strcmp(drill->origin, node) == 0 &&
                wall_ms - drain->started_ms >= drill->timeout_ms / 2;
@@ -233,6 +253,109 @@ drill_apply(const struct mu_job_work *work, const struct mu_procedure_request *r
     return mu_job_answer_ok();
 }
 
+/* Replaces the row 'old' with 'next'. Either can be null. */
+static void
+drain_replace(const struct mu_job_work *work, const struct mu_drain_record *old,
+              const struct mu_drain_record *next)
+{
+    struct mu_procedures *record = &work->jobs->procedures;
+    struct mu_drain_record *drains =
+        mu_arena_new(work->arena, struct mu_drain_record, record->drains_count + 1);
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < record->drains_count; i++) {
+        if (&record->drains[i] != old) {
+            drains[count++] = record->drains[i];
+        } else if (next) {
+            drains[count++] = *next;
+        }
+    }
+    if (next && !old) {
+        drains[count++] = *next;
+    }
+    record->drains = drains;
+    record->drains_count = count;
+}
+
+/* A restricted user joins the drain of another user, and so gets no right to cancel it. */
+static struct mu_job_answer
+drain_start_apply(const struct mu_job_work *work, const struct mu_procedure_request *request)
+{
+    const struct mu_procedures *record = &work->jobs->procedures;
+    const struct mu_procedure first = mu_procedure_find_active(work->jobs, work->entry->wall_ms);
+    const struct mu_drain_record *unread =
+        MU_FIND(one, record->drains, record->drains_count, !mu_drain_record_is_open(one));
+    const bool is_full = record->drains_count >= DRAINS_MAX;
+    struct mu_job_answer answer = mu_job_answer_ok();
+
+    if (is_full && !unread) {
+        return mu_job_refuse(work, -EBUSY, "%d drains are in progress", DRAINS_MAX);
+    }
+    if (!request->drain.is_restricted || first.kind != MU_PROCEDURE_DRAIN ||
+        strcmp(first.node, request->node) != 0) {
+        answer = start_apply(work, request);
+    }
+    if (answer.error == 0) {
+        drain_replace(work, is_full ? unread : NULL, NULL);
+        drain_replace(work, NULL, &request->drain);
+    }
+    return answer;
+}
+
+/* Applies the start or a step of a drain that the cluster directs. */
+static struct mu_job_answer
+drain_apply(const struct mu_job_work *work, const struct mu_procedure_request *request)
+{
+    struct mu_procedures *record = &work->jobs->procedures;
+    const struct mu_drain_record *old = mu_procedure_find_drain(record, request->owner);
+    const bool is_current = has_same_owner(&record->current, request);
+
+    if (request->drain.progress.serial == 0) {
+        return old ? mu_job_answer_ok() : drain_start_apply(work, request);
+    }
+    if (!old || request->drain.progress.serial != old->progress.serial + 1) {
+        return mu_job_refuse(work, -ESTALE, "the drain has changed since this step");
+    }
+    drain_replace(work, old, &request->drain);
+    if (mu_drain_record_is_open(&request->drain)) {
+        /* A drain that outlasts the procedure which it has joined takes its place. */
+        if (is_current || !mu_procedure_is_unexpired(&record->current, work->entry->wall_ms)) {
+            (void)start_apply(work, request);
+        }
+    } else if (is_current) {
+        record->current = (struct mu_procedure){0};
+    }
+    return mu_job_answer_ok();
+}
+
+/* The cancellation of a drain, or the end of a removal, cancels all drains of that node. */
+static void
+drains_end(const struct mu_job_work *work, const struct mu_procedure_request *request)
+{
+    const struct mu_procedures *record = &work->jobs->procedures;
+    const struct mu_drain_record *own = mu_procedure_find_drain(record, request->owner);
+
+    if (request->kind == MU_PROCEDURE_DRAIN && request->action == MU_PROCEDURE_FINISH) {
+        if (own && strcmp(own->node, request->node) == 0) {
+            drain_replace(work, own, NULL);
+        }
+        return;
+    }
+    for (uint32_t i = 0; i < record->drains_count; i++) {
+        struct mu_drain_record next = record->drains[i];
+        const bool is_meant =
+            has_same_owner(&record->current, request)
+                ? strcmp(next.node, record->current.node) == 0
+                : next.owner == request->owner && strcmp(next.node, request->node) == 0;
+
+        if (is_meant && mu_drain_record_is_open(&next)) {
+            next.progress.stage = MU_DRAIN_CANCELLED;
+            next.progress.serial++;
+            drain_replace(work, &record->drains[i], &next);
+        }
+    }
+}
+
 struct mu_job_answer
 mu_job_procedure_apply(const struct mu_job_work *work)
 {
@@ -252,7 +375,10 @@ mu_job_procedure_apply(const struct mu_job_work *work)
         return drill_apply(work, &request);
     }
     if (request.action == MU_PROCEDURE_START) {
-        return start_apply(work, &request);
+        return request.drain.owner != 0 ? drain_apply(work, &request) : start_apply(work, &request);
+    }
+    if (kind_empties_node(request.kind)) {
+        drains_end(work, &request);
     }
     if (has_same_owner(&record->current, &request)) {
         if (request.action == MU_PROCEDURE_CANCEL && request.kind == MU_PROCEDURE_BALANCE) {

@@ -12,6 +12,7 @@
  * expires. Neither the scheduler nor fencing reads this record, so recovery never waits for it.
  * Below MU_FEATURE_PROCEDURE the record is empty, and an empty record is not encoded. */
 
+#include "job/drain_record.h"
 #include "job/drill_record.h"
 #include "load/move.h"
 #include "wire/archive.h"
@@ -62,6 +63,10 @@ struct mu_procedures {
     /* The newest live drill that the cluster has directed, until its client has read the result. */
     struct mu_drill_record drill;
     uint64_t cancelled_owner; /* Of the last cancelled removal or drill, which cannot be renewed. */
+    /* The drains that the cluster directs, oldest first, until their clients have read the results.
+     * A drain can run within a removal, an update or another drain of its node. */
+    struct mu_drain_record *drains;
+    uint32_t drains_count;
 };
 
 enum mu_procedure_action {
@@ -80,6 +85,7 @@ struct mu_procedure_request {
     int64_t duration_ms;
     struct mu_procedure_change change; /* For the start of MU_PROCEDURE_BALANCE. */
     struct mu_drill_record drill;      /* For the start of MU_PROCEDURE_DRILL, and for each step. */
+    struct mu_drain_record drain;      /* Likewise for a drain that the cluster directs. */
 };
 
 /* Returns whether 'procedure' has not expired. A clock step to before its start also expires it. */
@@ -87,6 +93,13 @@ bool mu_procedure_is_unexpired(const struct mu_procedure *procedure, int64_t wal
 
 /* Returns whether the current procedure is a live drill that the cluster directs. */
 bool mu_procedure_has_drill(const struct mu_procedures *record);
+
+/* Returns the stored drain of 'owner', or null. */
+const struct mu_drain_record *mu_procedure_find_drain(const struct mu_procedures *record,
+                                                      uint64_t owner);
+
+/* Returns whether the cluster is directing any drain. */
+bool mu_procedure_has_open_drain(const struct mu_procedures *record);
 
 /* Returns the procedure in progress at 'wall_ms', an update included; its kind can be NONE. */
 struct mu_procedure mu_procedure_find_active(const struct mu_jobs *jobs, int64_t wall_ms);
@@ -124,5 +137,8 @@ struct mu_job_entry mu_procedure_make_entry(struct mu_procedure_request request,
 
 /* Returns whether 'entry' needs MU_FEATURE_PROCEDURE. Release 0.3 cannot decode such an entry. */
 bool mu_procedure_needs_feature_level(const struct mu_job_entry *entry);
+
+/* Returns whether 'entry' needs MU_FEATURE_DIRECTED_DRAIN. Release 0.4 cannot decode it. */
+bool mu_procedure_is_drain_entry(const struct mu_job_entry *entry);
 
 #endif /* MU_JOB_PROCEDURE_H */

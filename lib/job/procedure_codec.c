@@ -5,6 +5,11 @@
 
 /* Precedes the record, in the place where release 0.3 has the ID of the update. */
 #define RECORD_TAG UINT64_MAX
+/* Precedes the drains, in the same place. */
+#define DRAINS_TAG (UINT64_MAX - 1)
+
+/* A request with the record of a drain has this number added to its action. */
+enum { ACTIONS = MU_PROCEDURE_CANCEL + 1 };
 
 static void
 visit_move_endpoint(struct mu_archive *archive, struct mu_balance_end *end)
@@ -54,13 +59,14 @@ is_empty(const struct mu_procedures *record)
 bool
 mu_procedure_has_record(const struct mu_jobs *jobs)
 {
-    return jobs->update.id != 0 || !is_empty(&jobs->procedures);
+    return jobs->update.id != 0 || !is_empty(&jobs->procedures) ||
+           jobs->procedures.drains_count > 0;
 }
 
 static bool
-is_record_tag_next(struct mu_reader ahead)
+is_tag_next(struct mu_reader ahead, uint64_t tag)
 {
-    return mu_reader_u64(&ahead) == RECORD_TAG;
+    return mu_reader_u64(&ahead) == tag;
 }
 
 void
@@ -70,7 +76,7 @@ mu_procedure_visit(struct mu_archive *archive, struct mu_jobs *jobs)
     uint64_t tag = RECORD_TAG;
     uint32_t capacity;
 
-    if (archive->reader ? is_record_tag_next(*archive->reader) : !is_empty(record)) {
+    if (archive->reader ? is_tag_next(*archive->reader, tag) : !is_empty(record)) {
         mu_archive_u64(archive, &tag);
         visit_kind(archive, &record->current.kind);
         mu_archive_u64(archive, &record->current.owner);
@@ -83,14 +89,23 @@ mu_procedure_visit(struct mu_archive *archive, struct mu_jobs *jobs)
         (void)capacity; /* The rows are copied when they grow. */
         mu_drill_record_visit(archive, &record->drill);
     }
+    tag = DRAINS_TAG;
+    if (archive->reader ? is_tag_next(*archive->reader, tag) : record->drains_count > 0) {
+        mu_archive_u64(archive, &tag);
+        MU_ARCHIVE_ROWS(archive, record->drains, record->drains_count, capacity,
+                        mu_drain_record_visit);
+        (void)capacity;
+    }
     mu_update_visit(archive, &jobs->update);
 }
 
 void
 mu_procedure_visit_request(struct mu_archive *archive, struct mu_procedure_request *request)
 {
-    request->action = (enum mu_procedure_action)mu_archive_enum(archive, request->action,
-                                                                MU_PROCEDURE_CANCEL + 1);
+    const unsigned action = mu_archive_enum(
+        archive, request->action + (request->drain.owner != 0 ? ACTIONS : 0U), 2 * ACTIONS);
+
+    request->action = (enum mu_procedure_action)(action % ACTIONS);
     visit_kind(archive, &request->kind);
     mu_archive_u64(archive, &request->owner);
     mu_archive_text(archive, &request->node);
@@ -100,6 +115,8 @@ mu_procedure_visit_request(struct mu_archive *archive, struct mu_procedure_reque
         visit_change(archive, &request->change);
     } else if (request->kind == MU_PROCEDURE_DRILL) {
         mu_drill_record_visit(archive, &request->drill);
+    } else if (request->kind == MU_PROCEDURE_DRAIN && action >= ACTIONS) {
+        mu_drain_record_visit(archive, &request->drain);
     }
 }
 
@@ -118,4 +135,16 @@ mu_procedure_needs_feature_level(const struct mu_job_entry *entry)
 {
     return entry->type == MU_JOB_ENTRY_PROCEDURE ||
            (entry->type == MU_JOB_ENTRY_UPDATE && mu_update_has_extended_format(entry->update));
+}
+
+bool
+mu_procedure_is_drain_entry(const struct mu_job_entry *entry)
+{
+    struct mu_reader reader;
+
+    if (entry->type != MU_JOB_ENTRY_PROCEDURE) {
+        return false;
+    }
+    mu_reader_init(&reader, entry->update);
+    return mu_reader_enum(&reader, 2 * ACTIONS) >= ACTIONS;
 }

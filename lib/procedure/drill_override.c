@@ -2,19 +2,7 @@
 #include "procedure/drill_override.h"
 
 #include "base/text.h"
-#include "base/time.h"
 #include "base/vec.h"
-#include "model/acl_override.h"
-#include "model/acl_root.h"
-
-static const char *
-date_format(struct mu_arena *arena, int64_t wall_ms)
-{
-    char text[MU_TIME_SIZE];
-
-    mu_time_format(wall_ms, text);
-    return mu_text_make(arena, "%.10s %.8sZ", text, text + 11);
-}
 
 static bool
 is_remote_entry(const struct mu_doc_element *element)
@@ -53,8 +41,9 @@ is_created_by_drill(const struct mu_drill_record *drill, const struct mu_doc_ele
         return !mu_doc_first(element) && !mu_drill_record_find_host(drill->listed, id);
     }
     return end && id && strncmp(id, "cli-", 4) == 0 &&
-           (mu_text_equal(end, date_format(arena, drill->progress.until_ms)) ||
-            mu_text_equal(end, date_format(arena, drill->progress.former_until_ms)));
+           (mu_text_equal(end, mu_procedure_edit_format_date(arena, drill->progress.until_ms)) ||
+            mu_text_equal(end,
+                          mu_procedure_edit_format_date(arena, drill->progress.former_until_ms)));
 }
 
 static int
@@ -125,7 +114,7 @@ mu_drill_override_apply(const struct mu_drill_record *drill, struct mu_doc *cib,
                         struct mu_report *report)
 {
     const enum mu_drill_stage stage = drill->progress.stage;
-    const char *until = date_format(report->arena, drill->progress.until_ms);
+    const char *until = mu_procedure_edit_format_date(report->arena, drill->progress.until_ms);
     const struct mu_doc_element *top = mu_doc_root(cib);
     int error;
 
@@ -142,27 +131,15 @@ mu_drill_override_apply(const struct mu_drill_record *drill, struct mu_doc *cib,
     return error;
 }
 
-bool
-mu_drill_override_is_permitted(const struct mu_drill_record *drill, const struct mu_doc *cib,
-                               struct mu_arena *arena)
+static int
+overrides_apply(const void *record, struct mu_doc *cib, struct mu_report *report)
 {
-    const struct mu_acl_user user = {drill->user, drill->groups};
-    const struct mu_doc_element *top = mu_doc_root(cib);
-    struct mu_doc *before = mu_doc_new("cib");
-    struct mu_doc *after;
-    struct mu_report report;
-    struct mu_errbuf err = {0};
-    bool is_permitted;
+    return mu_drill_override_apply(record, cib, report);
+}
 
-    top = mu_doc_is(top, "cib") ? mu_doc_first_named(top, "configuration") : top;
-    mu_doc_append(mu_doc_edit(before, mu_doc_root(before)), mu_doc_make_copy(before, top));
-    after = mu_doc_copy(before);
-    mu_report_init(&report, arena);
-    is_permitted = !mu_acl_is_enforced(before, &user) ||
-                   (mu_drill_override_apply(drill, after, &report) == 0 &&
-                    mu_acl_override_check(arena, before, after, &user, &err) == 0 &&
-                    mu_acl_root_check_escalation(arena, before, after, &user, &err) == 0);
-    mu_doc_free(after);
-    mu_doc_free(before);
-    return is_permitted;
+struct mu_procedure_edit
+mu_drill_override_make_edit(const struct mu_drill_record *drill)
+{
+    return (struct mu_procedure_edit){
+        overrides_apply, drill, {drill->user, drill->groups}, drill->is_restricted, drill->message};
 }

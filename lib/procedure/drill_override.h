@@ -9,6 +9,7 @@
 
 #include "crm/edit.h"
 #include "job/drill_record.h"
+#include "procedure/procedure_edit.h"
 
 static inline bool
 mu_drill_override_is_own(const struct mu_drill_progress *progress, int64_t until_ms)
@@ -23,9 +24,8 @@ bool mu_drill_override_is_needed(const struct mu_drill_record *drill);
 MU_NODISCARD int mu_drill_override_apply(const struct mu_drill_record *drill, struct mu_doc *cib,
                                          struct mu_report *report);
 
-/* Returns whether the ACLs in 'cib' let the drill's user make that change. */
-bool mu_drill_override_is_permitted(const struct mu_drill_record *drill, const struct mu_doc *cib,
-                                    struct mu_arena *arena);
+/* Returns mu_drill_override_apply() as a change by the drill's user. It borrows 'drill'. */
+struct mu_procedure_edit mu_drill_override_make_edit(const struct mu_drill_record *drill);
 
 /* Returns the value for 'listed' of a new drill, on 'arena'. */
 struct mu_drill_nodes mu_drill_override_list_remotes(struct mu_arena *arena,

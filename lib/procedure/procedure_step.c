@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "procedure/balance_step.h"
+#include "procedure/drain_director.h"
 #include "procedure/drill_override.h"
 #include "procedure/drill_step.h"
 #include "procedure/procedure_inspect.h"
@@ -52,9 +53,10 @@ is_node_busy(const struct mu_procedure_input *input, const struct mu_state_node 
                   run->node_id == node->id && !mu_update_is_command_job(&jobs->update, run->job));
 }
 
-/* An incident does not end the standby, so it does not end the drain. */
+/* Ends the record of a drain that its client directs. An incident does not end the standby, so it
+ * does not end the record. */
 static struct mu_procedure_step
-drain_step(struct mu_arena *arena, const struct mu_procedure_input *input)
+client_drain_step(struct mu_arena *arena, const struct mu_procedure_input *input)
 {
     const struct mu_state *state = input->state;
     const struct mu_state_node *node =
@@ -88,6 +90,7 @@ removal_step(struct mu_arena *arena, const struct mu_procedure_input *input)
     if (current->until_ms - state->wall_ms <= MU_PROCEDURE_REMOVAL_MS / 2 &&
         state->wall_ms - current->started_ms < RENEWALS_MS &&
         (node->state == MU_NODE_STATE_LEAVING ||
+         mu_procedure_has_open_drain(&state->jobs.procedures) ||
          (mu_safety_is_said_of(state, node, "standby") && is_node_busy(input, node)))) {
         return (struct mu_procedure_step){.entry = mu_procedure_make_entry(renewal, arena)};
     }
@@ -111,45 +114,10 @@ move_step(struct mu_arena *arena, const struct mu_procedure_input *input)
                                               : step;
     }
     step = mu_balance_step_compute(arena, input);
-    if (step.entry.update.size + step.request.xml.size == 0) {
+    if (mu_procedure_step_is_empty(&step)) {
         step.entry = final_step_make(arena, input, MU_PROCEDURE_CANCEL).entry;
     }
     return step;
-}
-
-/* The request has no XML if there is no change to make; 'facts' then has the cause. */
-static struct mu_request
-drill_request_make(struct mu_arena *arena, const struct mu_state *state,
-                   struct mu_drill_step_input *facts)
-{
-    const struct mu_drill_record *drill = &state->jobs.procedures.drill;
-    struct mu_text_buffer text;
-    struct mu_report report;
-    struct mu_doc *cib;
-
-    mu_report_init(&report, arena);
-    mu_text_buffer_init(&text, arena);
-    if (mu_doc_parse(state->config_xml, &cib, NULL) == 0) {
-        const struct mu_digest before = mu_doc_digest(mu_doc_root(cib));
-
-        facts->is_refused =
-            (drill->is_restricted && !mu_drill_override_is_permitted(drill, cib, arena)) ||
-            mu_drill_override_apply(drill, cib, &report) < 0;
-        facts->is_edited = mu_digest_is_equal(before, mu_doc_digest(mu_doc_root(cib)));
-        if (!facts->is_refused && !facts->is_edited) {
-            mu_doc_write_pretty(mu_doc_root(cib), 1, &text);
-        }
-        mu_doc_free(cib);
-    }
-    return (struct mu_request){.type = MU_REQUEST_CONFIG,
-                               .user = drill->user,
-                               .program = "musterd",
-                               .message = drill->message,
-                               .objects_count = 1,
-                               .xml = {(const unsigned char *)text.data, text.length},
-                               .base_revision =
-                                   mu_text_make(arena, "%lld.%lld", (long long)state->admin_epoch,
-                                                (long long)state->config_epoch)};
 }
 
 static bool
@@ -189,7 +157,10 @@ drill_step(struct mu_arena *arena, const struct mu_procedure_input *input)
     }
     result = mu_drill_step(arena, &facts, &next.drill);
     if (result == MU_DRILL_STEP_EDIT) {
-        step.request = drill_request_make(arena, state, &facts);
+        const struct mu_procedure_edit edit = mu_drill_override_make_edit(&record->drill);
+
+        facts.is_refused = !mu_procedure_edit_make_request(&edit, state, arena, &step.request);
+        facts.is_edited = step.request.xml.size == 0;
         /* A fenced node is already in standby (replica/drill_fence.h). */
         step.is_disruptive =
             next.drill.progress.stage == MU_DRILL_LEAVING && !next.drill.progress.is_fenced;
@@ -208,6 +179,25 @@ expiry_step(struct mu_arena *arena, const struct mu_procedure_input *input)
     return final_step_make(arena, input, MU_PROCEDURE_FINISH);
 }
 
+/* The survivor of two nodes completes its view only when it has something to store. */
+static bool
+can_store_step(const struct mu_procedure_input *input)
+{
+    const struct mu_state *state = input->state;
+    const bool is_directing = mu_procedure_has_drill(&state->jobs.procedures) ||
+                              mu_procedure_has_open_drain(&state->jobs.procedures);
+
+    return input->is_coordinator && state->is_quorate &&
+           (state->is_complete || (is_directing && mu_apply_are_others_down(state))) &&
+           !mu_job_context_has_entry(state, MU_JOB_ENTRY_PROCEDURE, 0);
+}
+
+static bool
+is_drain_due(const struct mu_procedure_input *input)
+{
+    return mu_procedure_has_open_drain(&input->state->jobs.procedures) && can_store_step(input);
+}
+
 /* Returns the function that the coordinator must call now, or null. A kind without a function is
  * directed by its client. */
 static step_function *
@@ -215,16 +205,16 @@ step_function_find(const struct mu_procedure_input *input)
 {
     static step_function *const functions[MU_PROCEDURE_KINDS_COUNT] = {
         [MU_PROCEDURE_BALANCE] = move_step,
-        [MU_PROCEDURE_DRAIN] = drain_step,
+        [MU_PROCEDURE_DRAIN] = client_drain_step,
         [MU_PROCEDURE_REMOVAL] = removal_step};
     const struct mu_state *state = input->state;
     const struct mu_procedure *current = &state->jobs.procedures.current;
+    const struct mu_drain_record *drain =
+        mu_procedure_find_drain(&state->jobs.procedures, current->owner);
     const bool has_drill = mu_procedure_has_drill(&state->jobs.procedures);
 
-    /* The survivor of two nodes completes its view only when it has something to store. */
-    if (!input->is_coordinator || !state->is_quorate ||
-        !(state->is_complete || (has_drill && mu_apply_are_others_down(state))) ||
-        mu_job_context_has_entry(state, MU_JOB_ENTRY_PROCEDURE, 0)) {
+    if (!can_store_step(input) ||
+        (current->kind == MU_PROCEDURE_DRAIN && drain && mu_drain_record_is_open(drain))) {
         return NULL;
     }
     if (current->kind != MU_PROCEDURE_NONE && !has_drill &&
@@ -244,6 +234,7 @@ bool
 mu_procedure_is_in_progress(const struct mu_state *state)
 {
     return mu_update_is_unfinished(&state->jobs.update) ||
+           mu_procedure_has_open_drain(&state->jobs.procedures) ||
            state->jobs.procedures.current.kind != MU_PROCEDURE_NONE;
 }
 
@@ -252,7 +243,7 @@ mu_procedure_poll(struct mu_arena *arena, const struct mu_procedure_input *input
 {
     struct mu_procedure_poll poll = mu_balance_step_poll(arena, input);
 
-    if (step_function_find(input) || is_update_due(input)) {
+    if (step_function_find(input) || is_update_due(input) || is_drain_due(input)) {
         poll.need = MU_PROCEDURE_NEED_STEP;
     }
     poll.interval_ms = mu_procedure_is_in_progress(input->state) ? POLL_MS : poll.interval_ms;
@@ -274,6 +265,9 @@ mu_procedure_step(struct mu_arena *arena, const struct mu_procedure_input *input
     if (function && step.entry.update.size == 0) {
         step = function(arena, input);
     }
+    if (is_drain_due(input) && mu_procedure_step_is_empty(&step)) {
+        step = mu_drain_director_compute(arena, input);
+    }
     step.version = input->state->version;
     step.reviewed_ms = step.reviewed_ms != 0 ? step.reviewed_ms : input->reviewed_ms;
     return step;
@@ -283,14 +277,30 @@ bool
 mu_procedure_step_is_valid(const struct mu_procedure_step *step,
                            const struct mu_procedure_input *input)
 {
-    return (input->is_coordinator || step->entry.update.size + step->request.xml.size == 0) &&
+    const struct mu_drain_record *drain =
+        mu_procedure_find_drain(&input->state->jobs.procedures, step->drain_owner);
+
+    return (input->is_coordinator || mu_procedure_step_is_empty(step)) &&
+           (step->drain_owner == 0 || (drain && mu_drain_record_is_open(drain))) &&
            (!step->is_disruptive || input->state->version == step->version);
+}
+
+static void
+visit_attribute(struct mu_archive *archive, struct mu_request *request)
+{
+    request->type = MU_REQUEST_ATTRIBUTE;
+    mu_archive_text(archive, &request->user);
+    mu_archive_text(archive, &request->node);
+    mu_archive_text(archive, &request->name);
+    mu_archive_text(archive, &request->value);
+    request->value = request->value && *request->value ? request->value : NULL;
 }
 
 void
 mu_procedure_step_visit(struct mu_archive *archive, struct mu_procedure_step *step)
 {
     struct mu_request *request = &step->request;
+    uint32_t capacity;
 
     mu_job_entry_visit(archive, &step->entry);
     request->type = MU_REQUEST_CONFIG;
@@ -300,6 +310,11 @@ mu_procedure_step_visit(struct mu_archive *archive, struct mu_procedure_step *st
     mu_archive_text(archive, &request->base_revision);
     mu_archive_u32(archive, &request->objects_count);
     mu_archive_span(archive, &request->xml);
+    request->source =
+        (enum mu_change_source)mu_archive_enum(archive, request->source, MU_SOURCE_COMMAND + 1);
+    MU_ARCHIVE_ROWS(archive, step->attributes, step->attributes_count, capacity, visit_attribute);
+    (void)capacity; /* They never grow. */
+    mu_archive_u64(archive, &step->drain_owner);
     mu_archive_bool(archive, &step->is_warning);
     mu_archive_bool(archive, &step->is_disruptive);
     mu_archive_u64(archive, &step->version);

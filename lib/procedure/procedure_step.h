@@ -5,7 +5,7 @@
 /* Computes the next step of the procedure in progress (job/procedure.h), or starts load balancing.
  *
  * This is the only entry for the daemon and the simulator. On every node with a current state, the
- * caller polls, computes a step if one is due, and submits its entry or its request if the step is
+ * caller polls, computes a step if one is due, and submits its entry or its requests if the step is
  * still valid. Results are on 'arena'.
  *
  * Invariants: only the coordinator gets anything to submit. A step that is dropped or refused is
@@ -46,14 +46,24 @@ struct mu_procedure_notice {
 };
 
 struct mu_procedure_step {
-    struct mu_job_entry entry; /* Present if 'entry.update' is not empty. */
-    struct mu_request request; /* A new configuration; present if 'request.xml' is not empty. */
-    bool is_warning;           /* The message of the request is logged as a warning. */
-    bool is_disruptive;        /* The step is valid only for the state that it was computed from. */
-    uint64_t version;          /* The version of that state. */
+    struct mu_job_entry entry;     /* Present if 'entry.update' is not empty. */
+    struct mu_request request;     /* A new configuration; present if 'request.xml' is not empty. */
+    struct mu_request *attributes; /* Changes of transient attributes. */
+    uint32_t attributes_count;
+    uint64_t drain_owner; /* The step is valid only while this drain is in progress; or 0. */
+    bool is_warning;      /* The message of the request is logged as a warning. */
+    bool is_disruptive;   /* The step is valid only for the state that it was computed from. */
+    uint64_t version;     /* The version of that state. */
     struct mu_procedure_notice notice;
     int64_t reviewed_ms;
 };
+
+static inline bool
+mu_procedure_step_is_empty(const struct mu_procedure_step *step)
+{
+    return step->entry.update.size == 0 && step->request.xml.size == 0 &&
+           step->attributes_count == 0;
+}
 
 /* Returns whether each change of 'state' can make a step due. Otherwise only a new configuration,
  * the load or time can. */

@@ -40,6 +40,14 @@ mask_update(struct mu_redaction *redaction, struct mu_update *update)
 }
 
 static void
+mask_drain(struct mu_redaction *redaction, struct mu_drain_record *drain)
+{
+    mu_redact_text(redaction, &drain->message);
+    mu_redact_text(redaction, &drain->progress.obstacle);
+    mu_redact_text(redaction, &drain->progress.incident);
+}
+
+static void
 mask_entry(struct mu_redaction *redaction, struct mu_job_entry *entry)
 {
     struct mu_update update = {0};
@@ -50,6 +58,7 @@ mask_entry(struct mu_redaction *redaction, struct mu_job_entry *entry)
         if (mu_body_decode(&redaction->scratch, entry->update, mu_procedure_visit_request,
                            &request)) {
             mu_redact_text(redaction, &request.drill.message);
+            mask_drain(redaction, &request.drain);
             entry->update = mu_procedure_make_entry(request, &redaction->scratch).update;
         }
         return;
@@ -99,6 +108,9 @@ mu_redact_job_table(struct mu_redaction *redaction, struct mu_state *state)
 {
     mask_update(redaction, &state->jobs.update);
     mu_redact_text(redaction, &state->jobs.procedures.drill.message);
+    for (uint32_t i = 0; i < state->jobs.procedures.drains_count; i++) {
+        mask_drain(redaction, &state->jobs.procedures.drains[i]);
+    }
     for (uint32_t i = 0; i < state->jobs.jobs_count; i++) {
         mask_job(redaction, &state->jobs.jobs[i]);
     }

@@ -127,7 +127,7 @@ int mu_apply_may_change(const struct mu_state *state, const char *what,
 void mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body);
 void mu_apply_jobs_propose(struct mu_apply *apply);
 
-/* Below MU_FEATURE_PROCEDURE, removes what needs it from the state and from waiting entries. */
+/* Removes the procedures that a member does not support from the state and from waiting entries. */
 void mu_apply_procedures_downgrade(struct mu_apply *apply);
 void mu_apply_jobs_commit(struct mu_apply *apply,
                           const struct mu_state_proposal *proposal);

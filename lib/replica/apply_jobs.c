@@ -200,16 +200,22 @@ reporting_node_find(const struct mu_apply *apply, const struct mu_job_entry *ent
     return node && node->is_remote ? node->id : apply->sender_id;
 }
 
-/* A member of release 0.3 that has joined since the message was sent cannot decode it, so it must
+static bool
+is_unsupported(const struct mu_state *state, const struct mu_job_entry *entry)
+{
+    const uint32_t level = mu_state_level(state);
+
+    return (level < MU_FEATURE_PROCEDURE && mu_procedure_needs_feature_level(entry)) ||
+           (level < MU_FEATURE_JOB_EXTENSIONS && mu_job_entry_has_extensions(entry)) ||
+           (level < MU_FEATURE_DIRECTED_DRAIN && mu_procedure_is_drain_entry(entry));
+}
+
+/* An older member that has joined since the message was sent cannot decode it, so it must
  * not change the state of any other. A request is always sent alone. */
 static bool
 unsupported_entries_refuse(struct mu_apply *apply, const struct mu_body_jobs *body)
 {
-    const uint32_t level = mu_state_level(apply->state);
-
-    if (!MU_ANY(entry, body->entries, body->entries_count,
-                (level < MU_FEATURE_PROCEDURE && mu_procedure_needs_feature_level(entry)) ||
-                    (level < MU_FEATURE_JOB_EXTENSIONS && mu_job_entry_has_extensions(entry)))) {
+    if (!MU_ANY(entry, body->entries, body->entries_count, is_unsupported(apply->state, entry))) {
         return false;
     }
     if (body->entries->request != 0) {
@@ -549,18 +555,15 @@ mu_apply_jobs_replay(struct mu_jobs *jobs, struct mu_arena *arena, struct mu_are
     }
 }
 
-static bool
-is_newer_than_0_3(const struct mu_job_entry *entry)
-{
-    return mu_procedure_needs_feature_level(entry) || mu_job_entry_has_extensions(entry);
-}
-
 /* A request of a procedure becomes one about job 0, which is refused. */
 static void
-entry_downgrade_to_0_3(const struct mu_apply *apply, struct mu_job_entry *entry)
+entry_downgrade(const struct mu_apply *apply, struct mu_job_entry *entry)
 {
     struct mu_update update = {0};
 
+    if (!is_unsupported(apply->state, entry)) {
+        return;
+    }
     if (mu_job_entry_has_extensions(entry)) {
         mu_job_downgrade_entry_extensions(entry);
     }
@@ -602,19 +605,22 @@ mu_apply_procedures_downgrade(struct mu_apply *apply)
     struct mu_state *state = apply->state;
     struct batch batch = {0};
 
-    if (mu_state_level(state) >= MU_FEATURE_PROCEDURE) {
+    if (mu_state_level(state) >= MU_FEATURE_DIRECTED_DRAIN) {
         return;
     }
-    state->jobs.procedures = (struct mu_procedures){0};
-    mu_update_downgrade(&state->jobs.update);
-    extended_jobs_cancel(apply);
+    state->jobs.procedures.drains_count = 0;
+    if (mu_state_level(state) < MU_FEATURE_PROCEDURE) {
+        state->jobs.procedures = (struct mu_procedures){0};
+        mu_update_downgrade(&state->jobs.update);
+        extended_jobs_cancel(apply);
+    }
     for (uint32_t i = 0; i < state->job_entries_count; i++) {
         struct mu_state_job_entry *waiting = &state->job_entries[i];
         struct mu_job_entry entry = {0};
 
         if (mu_body_decode(apply->scratch, waiting->bytes, mu_job_entry_visit, &entry) &&
-            is_newer_than_0_3(&entry)) {
-            entry_downgrade_to_0_3(apply, &entry);
+            is_unsupported(state, &entry)) {
+            entry_downgrade(apply, &entry);
             waiting->type = entry.type;
             waiting->bytes = mu_body_encode(state->arena, mu_job_entry_visit, &entry);
         }
@@ -622,7 +628,7 @@ mu_apply_procedures_downgrade(struct mu_apply *apply)
     if (state->proposal.is_present && state->proposal.is_jobs &&
         mu_body_decode(apply->scratch, state->proposal.job_batch, batch_visit, &batch)) {
         for (uint32_t i = 0; i < batch.body.entries_count; i++) {
-            entry_downgrade_to_0_3(apply, &batch.body.entries[i]);
+            entry_downgrade(apply, &batch.body.entries[i]);
         }
         state->proposal.job_batch = mu_body_encode(state->arena, batch_visit, &batch);
     }

@@ -22,6 +22,8 @@ enum {
     MU_FEATURE_SCRIPT_WRITERS = 10,
     /* The job table records procedures, and an update has the extensions of job/update.h. */
     MU_FEATURE_PROCEDURE = 9,
+    /* The job table records the drains that the cluster directs. */
+    MU_FEATURE_DIRECTED_DRAIN = 10,
     /* The safety check awaits the probes of a resource that some nodes do not probe. */
     MU_FEATURE_PARTIAL_PROBES = 9,
     /* An executor can extend the deadline of an operation; a notification waits for a monitor. */

@@ -36,11 +36,12 @@ static json_t *
 procedure_control_send(const struct mu_admission *admission, const char *action)
 {
     return mu_client_exchange(json_pack(
-        "{s:s, s:s, s:s, s:s*, s:I, s:I, s:O*, s:s*}", "request", "procedure-control", "action",
-        action, "kind", mu_procedure_kind_name(admission->kind), "node", admission->node, "owner",
-        (json_int_t)admission->owner, "duration_ms",
+        "{s:s, s:s, s:s, s:s*, s:I, s:I, s:O*, s:s*, s:O*}", "request", "procedure-control",
+        "action", action, "kind", mu_procedure_kind_name(admission->kind), "node", admission->node,
+        "owner", (json_int_t)admission->owner, "duration_ms",
         (json_int_t)(admission->duration_ms < INT32_MAX ? admission->duration_ms : INT32_MAX),
-        "move", admission->move, "drill", admission->drill));
+        "move", admission->move, "drill", admission->drill, "drain",
+        admission->can_direct_drain ? admission->drain : NULL));
 }
 
 const char *
@@ -61,6 +62,7 @@ mu_admission_start_procedure(struct mu_tool *tool, struct mu_admission *admissio
         json_auto_t *progress = mu_admission_query_progress(admission);
 
         admission->mark = mu_field_number(progress, "mark");
+        admission->can_direct_drain = json_object_get(progress, "drain") != NULL;
     }
     answer = procedure_control_send(admission, is_check ? "check" : "start");
     code = answer ? mu_field_number(json_object_get(answer, "error"), "code") : -ETIMEDOUT;

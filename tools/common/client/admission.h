@@ -2,7 +2,7 @@
 #ifndef MU_TOOLS_COMMON_ADMISSION_H
 #define MU_TOOLS_COMMON_ADMISSION_H
 
-/* Asks the cluster to admit a procedure that a command directs; see job/procedure.h.
+/* Asks the cluster to admit the procedure of a command; see job/procedure.h.
  *
  * Invariant: without a response, a command is not admitted. With an older daemon, or one that
  * cannot store the record, the command goes on. A dry run records nothing. */
@@ -21,9 +21,11 @@ struct mu_admission {
     int64_t duration_ms; /* After this time, the procedure expires. */
     json_t *move;        /* Of MU_PROCEDURE_BALANCE; borrowed. */
     const char *drill;   /* The encoded plan of a live drill that the cluster is to direct. */
+    json_t *drain;       /* The options of a drain that the cluster is to direct; borrowed. */
     int64_t owner;       /* Set by the first request. */
     int64_t since_ms; /* The daemon's wall clock at the first mu_admission_find_new_incident(). */
     int64_t mark;     /* Later fencings are unplanned; 0: the daemon cannot report them. */
+    bool can_direct_drain; /* The cluster could at the last request before the start. */
     bool is_started;
     bool is_refused; /* The last request was refused by the rule, and has not merely failed. */
 };

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/common/client/replica_wait.h"
 
-#include <string.h>
-
 #include "tools/common/cli/field.h"
 #include "tools/common/client/live.h"
 
@@ -25,45 +23,6 @@ mu_replica_wait_has_copy(const json_t *status)
         }
     }
     return false;
-}
-
-/* The numbers of anonymous instances change, so the node identifies the replica 'old'. */
-static bool
-has_recovered(const json_t *old, const json_t *status)
-{
-    const char *id = mu_field_text_or(old, "id", "");
-    bool has_primary = false;
-    bool is_active = false;
-
-    mu_field_foreach(one, status, "resources")
-    {
-        const json_t *replica = json_object_get(one, "replication");
-
-        if (!replica || strncmp(mu_field_text_or(one, "id", ""), id, strcspn(id, ":") + 1) != 0) {
-            continue;
-        }
-        has_primary |= mu_field_text_equals(one, "role", "Promoted");
-        if (json_equal(json_object_get(one, "nodes"), json_object_get(old, "nodes"))) {
-            if (!mu_field_is_true(replica, "healthy")) {
-                return false;
-            }
-            is_active = true;
-        }
-    }
-    return has_primary || !is_active;
-}
-
-bool
-mu_replica_wait_has_recovered(const json_t *before, const json_t *status)
-{
-    mu_field_foreach(old, before, "resources")
-    {
-        if (mu_field_is_true(json_object_get(old, "replication"), "healthy") &&
-            !has_recovered(old, status)) {
-            return false;
-        }
-    }
-    return true;
 }
 
 static bool

@@ -11,10 +11,6 @@
 /* Returns whether a rejoining standby is being copied or rewound. */
 bool mu_replica_wait_has_copy(const json_t *status);
 
-/* Returns whether each replica that was healthy in 'before' is healthy in 'status', unless it has
- * stopped, and whether its clone has a promoted instance. */
-bool mu_replica_wait_has_recovered(const json_t *before, const json_t *status);
-
 /* Waits until no standby is rejoining, for at most 'timeout_ms'. A timeout is no error, because the
  * caller reports the state. Returns an exit code. */
 MU_NODISCARD int mu_replica_wait_run(struct mu_tool *tool, int64_t timeout_ms);

@@ -188,11 +188,9 @@ int
 mu_muster_balance_apply(struct mu_tool *tool, const struct mu_balance_input *input,
                         const struct mu_balance *balance, json_t *answer)
 {
-    struct change change = {.input = *input,
-                            .tolerance = {.is_required = true,
-                                          .snapshot = input->snapshot,
-                                          .facts = input->facts,
-                                          .baseline = UINT32_MAX}};
+    struct change change = {
+        .input = *input,
+        .tolerance = {.snapshot = input->snapshot, .facts = input->facts, .baseline = UINT32_MAX}};
     int code = MU_TOOL_OK;
 
     (void)json_object_set_new(answer, "dry_run", json_boolean(tool->is_dry_run));

@@ -13,17 +13,6 @@ tolerance_read(const json_t *cluster)
                                              : UINT32_MAX;
 }
 
-void
-mu_tolerance_watch_start(struct mu_tool *tool, struct mu_tolerance_watch *watch,
-                         const json_t *status, const struct mu_snapshot *snapshot)
-{
-    const json_t *cluster = json_object_get(status, "cluster");
-
-    watch->snapshot = snapshot;
-    watch->facts = mu_hazard_read_audit_facts(cluster, &tool->arena);
-    watch->baseline = snapshot ? tolerance_read(cluster) : 0;
-}
-
 const char *
 mu_tolerance_watch_find_loss(struct mu_tool *tool, struct mu_tolerance_watch *watch,
                              const json_t *status)
@@ -39,15 +28,14 @@ mu_tolerance_watch_find_loss(struct mu_tool *tool, struct mu_tolerance_watch *wa
         return NULL;
     }
     mu_arena_init(&scratch.arena, MU_SIZE_GIB(4));
-    if (!now.text && watch->is_required && mu_snapshot_get(&scratch, &snapshot) == MU_TOOL_OK) {
+    if (!now.text && mu_snapshot_get(&scratch, &snapshot) == MU_TOOL_OK) {
         const struct mu_audit_facts facts = mu_hazard_read_audit_facts(cluster, &scratch.arena);
 
-        now = *mu_tolerance_measure(&scratch.arena, snapshot, &facts, watch->vacated);
+        now = *mu_tolerance_measure(&scratch.arena, snapshot, &facts, NULL);
     }
     if (now.tolerates < watch->baseline && watch->snapshot) {
         const uint32_t planned =
-            mu_tolerance_measure(&scratch.arena, watch->snapshot, &watch->facts, watch->vacated)
-                ->tolerates;
+            mu_tolerance_measure(&scratch.arena, watch->snapshot, &watch->facts, NULL)->tolerates;
 
         watch->baseline = planned < watch->baseline ? planned : watch->baseline;
         watch->snapshot = NULL;

@@ -13,17 +13,10 @@
 #include "tools/common/cli/tool.h"
 
 struct mu_tolerance_watch {
-    const char *vacated;                /* The node that the procedure puts in standby, or null. */
-    bool is_required;                   /* Compare even while the daemon has no current verdict. */
     const struct mu_snapshot *snapshot; /* Of the start, until it is measured. */
     struct mu_audit_facts facts;        /* Of the start. */
     uint32_t baseline;                  /* An upper bound until 'snapshot' is measured. */
 };
-
-/* 'status' and 'snapshot' are from before the first change. Without a snapshot, nothing is
- * compared. */
-void mu_tolerance_watch_start(struct mu_tool *tool, struct mu_tolerance_watch *watch,
-                              const json_t *status, const struct mu_snapshot *snapshot);
 
 /* Describes a loss of tolerance in an idle cluster, or returns null. */
 const char *mu_tolerance_watch_find_loss(struct mu_tool *tool, struct mu_tolerance_watch *watch,

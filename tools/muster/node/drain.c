@@ -6,40 +6,18 @@
 #include <string.h>
 
 #include "base/time.h"
-#include "base/size.h"
-#include "crm/edit.h"
 #include "sched/replication.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
-#include "tools/common/client/admission.h"
 #include "tools/common/client/live.h"
-#include "tools/common/client/replica_wait.h"
 #include "tools/common/client/snapshot.h"
-#include "tools/muster/check/tolerance_watch.h"
 #include "tools/muster/commands.h"
-#include "tools/muster/node/drain_role.h"
+#include "tools/muster/node/drain_follow.h"
 #include "whatif/link_loss.h"
 
-enum { DEADLINE_MS = 600000, STATE_WAIT_MS = 30000, REPLICA_WAIT_MS = 30000 };
-
-/* What is being waited for. */
-struct drain {
-    const char *node;
-    const json_t *before; /* The status when it began. */
-    bool is_empty;
-    int64_t tasks_count;
-    struct mu_tool *tool;
-    struct mu_admission admission;
-    const char *conflict; /* The procedure that the drain waits for, or null. */
-    const char *incident; /* The first unplanned event during the drain, or null. */
-    struct mu_tolerance_watch tolerance;
-    bool is_removal; /* An incident stops the drain. */
-    int64_t visible_ms; /* From then on, the status must show the standby. */
-    int64_t idle_ms; /* When the cluster was first idle with the standby; or 0. */
-    bool is_cancelled; /* The standby has ended before the drain. */
-};
+enum { DEADLINE_MS = 600000, STATE_WAIT_MS = 30000 };
 
 static int
 local_name(struct mu_tool *tool, const char **ret_node)
@@ -91,23 +69,6 @@ outage_check(struct mu_tool *tool, const char *node)
                 : MU_TOOL_OK;
 }
 
-/* The answer is about the node and not about the revision. */
-static int
-set_standby(struct mu_tool *tool, const char *node)
-{
-    char *words[] = {mu_arena_strdup(&tool->arena, node), NULL};
-    struct mu_tool_voice voice = mu_tool_hush(tool);
-    int code;
-
-    if (tool->is_dry_run) {
-        mu_tool_speak(tool, voice);
-    }
-    tool->datum = "on";
-    code = mu_muster_node_standby(tool, 1, words); /* It reads --for. */
-    mu_tool_speak(tool, voice);
-    return code;
-}
-
 static bool
 is_on(const json_t *entry, const char *node)
 {
@@ -129,151 +90,6 @@ static bool
 is_at_work(const json_t *entry, const char *node)
 {
     return mu_field_text_equals(entry, "kind", "primitive") && is_on(entry, node);
-}
-
-/* Tells whether all that was on the node is where it is to be, whatever else
- * goes on in the cluster. */
-static bool
-has_settled(const struct drain *drain, const json_t *status)
-{
-    const json_t *one;
-    size_t i;
-
-    json_array_foreach(json_object_get(drain->before, "resources"), i, one)
-    {
-        const json_t *now = mu_live_resource(status, mu_field_text(one, "id"));
-
-        /* Its role goes to another instance, which only an idle cluster is sure to show. */
-        if (is_at_work(one, drain->node) && mu_field_text_equals(one, "role", "Promoted")) {
-            return false;
-        }
-        if (now && is_at_work(one, drain->node) &&
-            (mu_field_text(now, "pending") || mu_field_text(now, "reason"))) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static void
-review_start(struct drain *drain)
-{
-    struct mu_state *state;
-    uint32_t coordinator;
-
-    drain->is_removal = getenv(MU_ADMISSION_REMOVAL_VARIABLE) != NULL;
-    drain->tolerance = (struct mu_tolerance_watch){.vacated = drain->admission.node,
-                                                   .is_required = drain->is_removal};
-    (void)mu_admission_find_new_incident(drain->tool, &drain->admission);
-    mu_tolerance_watch_start(drain->tool, &drain->tolerance, drain->before,
-                             mu_snapshot_try(drain->tool, STATE_WAIT_MS, &state, &coordinator));
-}
-
-/* After a switchover, the other standbys need a moment to follow the new primary. */
-static bool
-awaits_replicas(struct drain *drain, const json_t *status, bool is_idle)
-{
-    if (is_idle && drain->idle_ms == 0) {
-        drain->idle_ms = mu_tool_now_ms();
-    }
-    return (drain->idle_ms == 0 || mu_tool_now_ms() - drain->idle_ms < REPLICA_WAIT_MS) &&
-           !mu_replica_wait_has_recovered(drain->before, status);
-}
-
-/* The node is empty, or nothing more is going to happen. A job would wait for itself. */
-static bool
-is_enough(const json_t *status, void *context)
-{
-    struct drain *drain = context;
-    const json_t *node = mu_live_node(status, drain->node);
-    const json_t *empty = getenv("MUSTER_JOB") ? NULL : json_object_get(node, "empty");
-    const int64_t tasks_count = empty ? mu_field_number(node, "tasks") : 0;
-    bool is_idle = mu_field_is_true(json_object_get(status, "cluster"), "idle");
-
-    drain->is_cancelled = mu_tool_now_ms() >= drain->visible_ms &&
-                          mu_field_is_true(node, "online") && !mu_field_is_true(node, "standby");
-    drain->visible_ms = mu_field_is_true(node, "standby") ? 0 : drain->visible_ms;
-    if (drain->is_cancelled) {
-        return true;
-    }
-    if (tasks_count > 0 && drain->tasks_count == 0) {
-        mu_tool_say(drain->tool, "waiting for the job tasks on node \"%s\"; restartable tasks are "
-                                 "stopped after 5 min, or after half of --deadline", drain->node);
-    }
-    if (tasks_count == 0 && drain->tasks_count > 0 && !mu_field_is_true(node, "online")) {
-        mu_tool_warn(drain->tool, "node \"%s\" has left the cluster, so its job tasks might be lost; "
-                                  "see \"muster job list --all\"", drain->node);
-    }
-    drain->tasks_count = tasks_count;
-    drain->is_empty = empty ? json_is_true(empty) : mu_field_number(node, "resources") == 0;
-    if (mu_field_is_true(node, "standby") && awaits_replicas(drain, status, is_idle)) {
-        return false;
-    }
-    if (!drain->incident) {
-        drain->incident = mu_admission_find_new_incident(drain->tool, &drain->admission);
-        if (!drain->incident) {
-            drain->incident = mu_tolerance_watch_find_loss(drain->tool, &drain->tolerance, status);
-        }
-        if (drain->incident && drain->is_removal) {
-            return true;
-        }
-        if (drain->incident) {
-            mu_tool_warn(drain->tool, "during the drain: %s; check \"muster status\" before you work "
-                                      "on node \"%s\"", drain->incident, drain->node);
-        }
-    }
-    return mu_field_is_true(node, "standby") && tasks_count == 0 &&
-           (is_idle || (drain->is_empty && has_settled(drain, status)));
-}
-
-/* Returns why the drain must wait for a replica on another node, or null. */
-static const char *
-replica_obstacle_find(const struct drain *drain, const json_t *status)
-{
-    struct mu_tool scratch = *drain->tool;
-    const struct mu_snapshot *snapshot = NULL;
-    struct mu_replication_drain check = {0};
-    struct mu_state *state;
-    uint32_t coordinator;
-    const char *obstacle;
-
-    mu_arena_init(&scratch.arena, MU_SIZE_GIB(4));
-    mu_field_foreach(one, status, "resources") {
-        if (json_object_get(one, "replication")) {
-            snapshot = mu_snapshot_try(&scratch, STATE_WAIT_MS, &state, &coordinator);
-            break;
-        }
-    }
-    if (snapshot) {
-        check = mu_replication_check_drain(&scratch.arena, snapshot, drain->admission.node);
-    }
-    obstacle = check.is_temporary ? mu_arena_strdup(&drain->tool->arena, check.harm) : NULL;
-    mu_arena_done(&scratch.arena);
-    return obstacle;
-}
-
-/* The standby of a node that is not online disrupts nothing. Without quorum, the record might be
- * outdated, and the standby reports the real obstacle. */
-static bool
-is_admitted(const json_t *status, void *context)
-{
-    struct drain *drain = context;
-    const json_t *node = mu_live_node(status, drain->node);
-    const bool was_waiting = drain->conflict != NULL;
-
-    drain->admission.node = mu_arena_strdup(&drain->tool->arena, mu_field_text(node, "name"));
-    drain->conflict = NULL;
-    if (mu_field_is_true(node, "online") &&
-        mu_field_is_true(json_object_get(status, "cluster"), "quorate")) {
-        const char *obstacle = replica_obstacle_find(drain, status);
-
-        drain->conflict =
-            obstacle ? obstacle : mu_admission_start_procedure(drain->tool, &drain->admission);
-    }
-    if (drain->conflict && !was_waiting) {
-        mu_tool_say(drain->tool, "waiting: %s", drain->conflict);
-    }
-    return !drain->conflict;
 }
 
 /* Tells where the promoted role of the instance 'id' has gone. */
@@ -303,7 +119,7 @@ report_role(struct mu_tool *tool, const char *id, const json_t *after)
 
 /* Tells what became of one resource; returns 1 when it is still there. */
 static int
-report_one(struct mu_tool *tool, const struct drain *drain,
+report_one(struct mu_tool *tool, const struct mu_drain_record *drain,
            const json_t *entry, const json_t *after, json_t *answer)
 {
     const char *id = mu_field_text(entry, "id");
@@ -340,9 +156,11 @@ report_one(struct mu_tool *tool, const struct drain *drain,
 }
 
 static int
-report(struct mu_tool *tool, const struct drain *drain, const json_t *before,
+report(struct mu_tool *tool, const struct mu_drain_record *drain, const json_t *before,
        const json_t *after, const char *span)
 {
+    const json_t *node = mu_live_node(after, drain->node);
+    const bool is_empty = drain->progress.stage == MU_DRAIN_EMPTY;
     json_t *resources = json_array();
     const json_t *one;
     unsigned left = 0;
@@ -355,17 +173,23 @@ report(struct mu_tool *tool, const struct drain *drain, const json_t *before,
         }
     }
     (void)mu_tool_answer(tool, json_pack("{s:s, s:b, s:O}", "node", drain->node,
-                                         "empty", drain->is_empty ? 1 : 0,
+                                         "empty", is_empty ? 1 : 0,
                                          "resources", resources));
     json_decref(resources);
-    if (drain->is_empty) {
+    if (drain->progress.stage == MU_DRAIN_STOPPED) {
+        return mu_tool_fail(tool, "the drain of node \"%s\" has stopped: %s; %srun \"muster status\"",
+                            drain->node, drain->progress.incident,
+                            mu_field_is_true(node, "standby") ? "the drained node stays in standby; "
+                                                              : "");
+    }
+    if (is_empty) {
         mu_tool_say(tool,
                     "%s drained in %s; to bring it back, run \"muster "
                     "node online %s\"",
                     drain->node, span, drain->node);
         return MU_TOOL_OK;
     }
-    if (left == 0 && drain->tasks_count > 0) {
+    if (left == 0 && mu_field_number(node, "tasks") > 0) {
         return mu_tool_fail(tool,
                             "cannot drain node \"%s\": job tasks are still running after %s; the "
                             "node stays in standby; wait, or see \"muster job list\" and cancel them",
@@ -378,15 +202,39 @@ report(struct mu_tool *tool, const struct drain *drain, const json_t *before,
                         drain->node, left, span, drain->node);
 }
 
+static int
+result_report(struct mu_tool *tool, const struct mu_drain_follow *follow)
+{
+    const struct mu_drain_record *drain = &follow->record;
+    json_auto_t *after = NULL;
+    char took[MU_TIME_SIZE];
+    int code;
+
+    if (drain->progress.stage == MU_DRAIN_REFUSED) {
+        return mu_tool_fail(tool, "cannot drain node \"%s\": %s; try again later, or run \"muster "
+                                  "node standby %s\", which does not wait",
+                            drain->node, drain->progress.obstacle, drain->node);
+    }
+    if (drain->progress.stage == MU_DRAIN_CANCELLED) {
+        return mu_tool_fail(tool, "cannot drain node \"%s\": the drain was cancelled, or its "
+                                  "standby has ended; see \"muster history\"", drain->node);
+    }
+    if (drain->progress.stage == MU_DRAIN_STOPPED && drain->is_strict) {
+        return mu_tool_fail(tool, "cannot remove node \"%s\": %s; check \"muster status\", and try "
+                                  "again later, or use --force",
+                            drain->node, drain->progress.incident);
+    }
+    mu_time_span(mu_tool_now_ms() - follow->started_ms, took);
+    code = mu_live_status(tool, &after);
+    return code ? code : report(tool, drain, follow->before, after, took);
+}
+
 int
 mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
 {
-    struct drain drain = {.tool = tool, .admission.kind = MU_PROCEDURE_DRAIN};
-    int64_t wait_ms = mu_arguments_number(tool, "--deadline", DEADLINE_MS);
-    int64_t began_ms;
-    json_t *before = NULL;
-    json_t *after = NULL;
-    bool is_done;
+    struct mu_drain_record drain = {
+        .timeout_ms = mu_arguments_number(tool, "--deadline", DEADLINE_MS)};
+    struct mu_drain_follow follow = {0};
     int code;
 
     if (argc > 1 || (argc == 1 && argv[0][0] == '-')) {
@@ -404,45 +252,11 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
     code = drain.node ? MU_TOOL_OK : local_name(tool, &drain.node);
     code = code || tool->file ? code : outage_check(tool, drain.node);
     if (code || tool->is_dry_run) {
-        return code ? code : set_standby(tool, drain.node);
+        return code ? code : mu_drain_follow_set_standby(tool, drain.node);
     }
-    drain.admission.duration_ms = wait_ms;
-    code = mu_live_wait(tool, wait_ms, is_admitted, &drain, &before, &is_done);
-    if (!code && !is_done) {
-        code = mu_tool_fail(tool, "cannot drain node \"%s\": %s; try again later, or run \"muster "
-                                  "node standby %s\", which does not wait",
-                            drain.node, drain.conflict, drain.node);
-    }
-    if (!code && !mu_live_node(before, drain.node)) {
-        code = mu_error_no_node(tool, drain.node);
-    }
-    drain.before = before;
-    began_ms = mu_tool_now_ms();
-    if (!code) {
-        review_start(&drain);
-        mu_drain_role_mark_all_displaced(tool, drain.node, before);
-        code = set_standby(tool, drain.node);
-        drain.visible_ms = mu_tool_now_ms() + STATE_WAIT_MS;
-    }
-    if (!code) {
-        code = mu_live_wait(tool, wait_ms, is_enough, &drain, &after, &is_done);
-    }
-    mu_admission_end_procedure(tool, &drain.admission, MU_PROCEDURE_FINISH);
-    if (!code && drain.is_cancelled) {
-        code = mu_tool_fail(tool, "cannot drain node \"%s\": its standby has ended; see \"muster "
-                                  "revisions\"", drain.node);
-    }
-    if (!code && drain.is_removal && drain.incident) {
-        code = mu_tool_fail(tool, "cannot remove node \"%s\": %s; check \"muster status\", and try "
-                                  "again later, or use --force", drain.node, drain.incident);
-    }
-    if (!code) {
-        char took[MU_TIME_SIZE];
-
-        mu_time_span(mu_tool_now_ms() - began_ms, took);
-        code = report(tool, &drain, before, after, took);
-    }
-    json_decref(before);
-    json_decref(after);
+    follow.record = drain;
+    code = mu_drain_follow_run(tool, &follow);
+    code = code ? code : result_report(tool, &follow);
+    json_decref(follow.before);
     return code;
 }
