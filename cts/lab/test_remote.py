@@ -25,6 +25,28 @@ class Remote(LabTest):
     def calls(self):
         return self.lab.shell("remote1", "cat /run/calls", check=False).split()
 
+    def test_a_new_script_that_never_works_costs_no_node(self):
+        lab = self.lab
+        machines = lab.nodes + lab.remotes
+        fencings = self.status()["fencing"]
+        self.settle()
+        for node in machines:
+            lab.run(node, "mkdir", "-p", "/etc/init.d")
+            lab.write(node, "/etc/init.d/typo", '#!/bin/sh\nexec /opt/ap/ctl "$1"\n')
+            lab.run(node, "chmod", "755", "/etc/init.d/typo")
+        self.good("configure", "primitive", "typo", "lsb:typo")
+        lab.wait(lambda: self.tool("status", "--format", "json").stdout.count(
+            "so no node is fenced") == len(machines), "each node reports the block")
+        self.assertRegex(self.tool("why", "typo").stdout,
+                         r"(?s)never\s+worked.*muster resource cleanup typo")
+        classic = lab.shell("node1", "/usr/libexec/muster/pcmk/crm_simulate -L -R")
+        self.assertIn("blocked", classic)
+        self.assertNotIn("UNCLEAN", classic)
+        self.good("configure", "delete", "typo")
+        self.settle()
+        self.assertNotIn("typo", self.good("status"))
+        self.assertEqual(self.status()["fencing"], fencings)
+
     def test_a_service_outlasts_its_connection_host_and_then_its_node(self):
         lab = self.lab
         lab.install_agent("Gate", AGENT)

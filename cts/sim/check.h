@@ -124,6 +124,7 @@ struct mu_check {
     int64_t well_us; /* When it was. */
     int64_t limited_us; /* So long it did all that its batch-limit allows. */
     uint64_t digests_count;
+    bool was_level_old; /* A member has lacked MU_FEATURE_UNPROVEN. */
     bool was_state_lost;     /* At some time no daemon had the state. */
 };
 

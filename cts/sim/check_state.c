@@ -3,6 +3,7 @@
 
 #include "base/limits.h"
 #include "cts/sim/sim.h"
+#include "cts/sim/sim_unproven.h"
 #include "replica/state.h"
 
 /* Digests cost more than everything else here: one position in so many. */
@@ -194,6 +195,7 @@ mu_check_state_step(struct mu_sim *sim, uint32_t node)
     sim->checks.was_state_lost |=
         state->position == 1 && sim->checks.newest_epoch > 0;
     mu_check_rings_step(sim, node, state);
+    mu_sim_unproven_check(sim, state);
     mu_check_repeats_plan(sim, node, state);
     mu_check_changes(sim, node, state);
     mu_check_moves(sim, node, state);

@@ -46,6 +46,9 @@ MUTANTS = [
     Mutant("promoted-twice", "S1: .* is promoted on", [
         Edit("lib/replica/safety.c",
              "node->id != action->node_id && is_unseen(state, node, &subject)", "false")]),
+    Mutant("typo-fences", "N1: ", [
+        Edit("lib/replica/unproven.c", "(!has_own_recovery(apply, entry))",
+             "(has_own_recovery(apply, entry))")], "typo"),
     Mutant("drill-not-released", "P4: ", [
         Edit("lib/procedure/drill_step.c", ": MU_DRILL_RELEASING;", ": MU_DRILL_DONE;")], "drill"),
     Mutant("refused-in-force", "every client that asked for it was refused", [KEEP_STRAYS]),

@@ -606,6 +606,9 @@ on_end(struct mu_sim *sim, const struct mu_sim_event *event)
     }
     instance = instance_of(sim, op);
     rc = result_code(sim, op);
+    sim->agents.was_active[op->resource] |= instance->is_active;
+    sim->agents.has_stop_failed[op->resource] |=
+        is_named(op, "stop") && (rc != RC_OK || op->end == MU_OP_END_TIMEOUT);
     if (is_activation(op)) {
         instance->is_starting = false;
     }

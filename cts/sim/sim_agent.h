@@ -70,6 +70,8 @@ struct mu_sim_agents {
     struct mu_prng prng;
     char names[MU_SIM_RESOURCES_MAX][32];
     bool is_device[MU_SIM_RESOURCES_MAX]; /* A fence device: no instance. */
+    bool was_active[MU_SIM_RESOURCES_MAX]; /* An agent has found it so, on any node. */
+    bool has_stop_failed[MU_SIM_RESOURCES_MAX];
     uint32_t names_count;
     struct mu_sim_instance instances[MU_SIM_NODES_MAX + 1]
                                     [MU_SIM_RESOURCES_MAX];

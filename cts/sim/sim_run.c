@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "cts/sim/sim.h"
+#include "cts/sim/sim_unproven.h"
 #include "replica/body.h"
 
 enum { EVENTS_MAX = 3000000 };
@@ -257,6 +258,9 @@ prepare(struct mu_sim *sim)
     }
     if (mu_sim_has(&sim->options, MU_SIM_TICKETS)) {
         mu_sim_ticket_init(sim);
+    }
+    if (mu_sim_has(&sim->options, MU_SIM_TYPO)) {
+        mu_sim_unproven_init(sim);
     }
     if (mu_sim_has(&sim->options, MU_SIM_AGENTS)) {
         mu_sim_partial_init(sim);

@@ -36,7 +36,7 @@ instances_make(struct mu_sched *sched, struct mu_plan *plan)
             .retry_node = resource->retry_node,
             .retry_ms = resource->retry_ms,
             .is_failed = resource->is_failed,
-            .is_blocked = resource->is_blocked,
+            .is_blocked = resource->is_blocked || resource->traits->is_start_blocked,
             .is_managed = resource->is_managed,
             .is_removed = resource->is_removed,
             .is_disabled = resource->is_target_stopped,

@@ -41,6 +41,7 @@ mu_why_kind(enum mu_reason_kind kind)
         [MU_REASON_UNUSABLE] = "unusable",
         [MU_REASON_MISCONFIGURED] = "misconfigured",
         [MU_REASON_STOP_FAILED] = "stop-failed",
+        [MU_REASON_UNPROVEN] = "unproven",
         [MU_REASON_ON_FAIL_STOP] = "on-fail-stop",
         [MU_REASON_COLOCATION] = "colocation",
         [MU_REASON_DEPENDENT] = "dependent",
@@ -264,6 +265,14 @@ threshold_text(const struct mu_why *why, const struct mu_plan_reason *reason)
 }
 
 /* What an operation that failed means for the place. */
+static const char *
+unproven_text(const struct mu_why *why, const struct mu_plan_reason *reason)
+{
+    return mu_text_make(why->arena, "its agent has never worked, and on %s %s",
+                        node_name(why, reason->other_node),
+                        reason->op ? mu_names_failure(why->arena, reason->op) : "its stop failed");
+}
+
 static const char *
 failure_text(const struct mu_why *why, const struct mu_plan_reason *reason)
 {
@@ -793,6 +802,8 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_STOP_FAILED:
     case MU_REASON_ON_FAIL_STOP:
         return failure_text(why, reason);
+    case MU_REASON_UNPROVEN:
+        return unproven_text(why, reason);
     case MU_REASON_COLOCATION:
         return colocation_text(why, reason, node);
     case MU_REASON_DEPENDENT:
@@ -901,6 +912,9 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_STOP_FAILED:
     case MU_REASON_ON_FAIL_STOP:
         return mu_why_cleanup(why, id, where);
+    case MU_REASON_UNPROVEN:
+        return mu_why_cleanup(why, mu_arena_strndup(why->arena, id, strcspn(id, ":")),
+                              reason->op ? "" : node_name(why, reason->other_node));
     case MU_REASON_LINK:
         return mu_why_single(mu_address_link_advise(why->arena, (unsigned)reason->numbers[0], where));
     case MU_REASON_TICKET:

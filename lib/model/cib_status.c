@@ -61,6 +61,7 @@ enum word {
     WORD_TYPE,
     WORD_CONTAINER,
     WORD_SHUTDOWN_LOCK,
+    WORD_BLOCKED,
     WORD_GRANTED,
     WORD_STANDBY,
     WORD_LAST_GRANTED,
@@ -115,6 +116,7 @@ static const char *const words[MU_CIB_STATUS_WORDS_COUNT] = {
     [WORD_TYPE] = "type",
     [WORD_CONTAINER] = "container",
     [WORD_SHUTDOWN_LOCK] = "shutdown-lock",
+    [WORD_BLOCKED] = "muster-blocked",
     [WORD_GRANTED] = "granted",
     [WORD_STANDBY] = "standby",
     [WORD_LAST_GRANTED] = "last-granted",
@@ -251,6 +253,9 @@ resource_read(struct reader *reader, const struct mu_doc_stream_tag *tag)
             break;
         case WORD_CONTAINER:
             resource->container = text_of(reader, attr->value);
+            break;
+        case WORD_BLOCKED:
+            resource->is_blocked = mu_text_equal(text_of(reader, attr->value), "true");
             break;
         case WORD_SHUTDOWN_LOCK:
             since_read(attr->value, &is_locked, &resource->shutdown_lock_ms);

@@ -21,6 +21,7 @@
 #include "replica/remotes_saved.h"
 #include "replica/removed.h"
 #include "replica/ticket.h"
+#include "replica/unproven.h"
 #include "wire/list.h"
 
 static const int64_t RETRY_MS = 5000;
@@ -142,6 +143,9 @@ steps_boot(struct mu_core *core, const struct mu_event_boot *boot)
 static void
 kept_visit(struct mu_archive *archive, struct kept *kept)
 {
+    const bool has_unproven = kept->state->unproven.agents_count > 0;
+    const bool has_lost = kept->lost.count > 0 || has_unproven;
+
     mu_state_visit_kept(archive, kept->state);
     if (mu_archive_more(archive, kept->boot_id != NULL)) {
         mu_body_ids(archive, kept->down_ids, &kept->down_count);
@@ -152,11 +156,14 @@ kept_visit(struct mu_archive *archive, struct kept *kept)
     if (mu_archive_more(archive, kept->remotes.is_present)) {
         mu_remotes_saved_visit(archive, &kept->remotes);
     }
-    if (mu_archive_more(archive, kept->superseded_index != 0 || kept->lost.count > 0)) {
+    if (mu_archive_more(archive, kept->superseded_index != 0 || has_lost)) {
         mu_archive_u64(archive, &kept->superseded_index);
     }
-    if (mu_archive_more(archive, kept->lost.count > 0)) {
+    if (mu_archive_more(archive, has_lost)) {
         mu_machine_id_visit_list(archive, &kept->lost);
+    }
+    if (mu_archive_more(archive, has_unproven)) {
+        mu_unproven_visit(archive, &kept->state->unproven);
     }
 }
 
@@ -344,6 +351,7 @@ kept_load(struct mu_core *core, struct mu_span bytes)
         state->locks_count = 0;
         state->tickets_count = 0;
         state->removed_count = 0;
+        state->unproven = (struct mu_state_unproven){0};
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_SELF,
                       "cannot read the stored shutdown locks and tickets; no "
                       "resource stays locked to a node, and no ticket is "
@@ -654,6 +662,11 @@ kept_encode(struct mu_core *core)
                               reserved + (size < KEPT_SIZE_MAX ? KEPT_SIZE_MAX - size : 0));
     state.removed = removed.items;
     state.removed_count = removed.count;
+    size = mu_body_encode(&core->scratch, mu_state_visit_kept, &state).size +
+           mu_remotes_saved_size(&kept->remotes) + kept->lost.count * sizeof(*kept->lost.items);
+    state.unproven = mu_unproven_list_stored(&core->state, &core->scratch,
+                                             size < KEPT_SIZE_MAX ? KEPT_SIZE_MAX - size : 0);
+    kept->remotes.is_present |= state.unproven.agents_count > 0;
     kept->state = &state;
     kept->ring = core->membership.ring;
     kept->down_count = down_list(&state, kept->down_ids);
@@ -675,11 +688,13 @@ is_kept_due(struct mu_core *core)
         core->storage.promised_epoch == 0 ||
         (core->storage.is_kept_stored && is_kept_empty(core) &&
          core->state.removed_index == core->storage.kept_removed_index &&
+         core->state.unproven.serial == core->storage.kept_unproven_serial &&
          core->storage.is_kept_empty)) {
         return false;
     }
     /* With many remote nodes not every result is worth the comparison. */
-    stamp = state->view + state->version + (uint64_t)state->time_ms + state->kept_serial;
+    stamp = state->view + state->version + (uint64_t)state->time_ms + state->kept_serial +
+            state->unproven.serial;
     if (state->remotes_count > 0 && core->storage.is_kept_stored &&
         stamp == core->storage.kept_stamp && state->locks_count == core->storage.kept_locks_count) {
         return false;
@@ -716,6 +731,7 @@ promise_persist(struct mu_core *core, struct promise *promise, struct mu_span ke
     core->storage.is_kept_stored = true;
     core->storage.is_kept_empty = is_kept_empty(core);
     core->storage.kept_removed_index = core->state.removed_index;
+    core->storage.kept_unproven_serial = core->state.unproven.serial;
     core->storage.kept_serial = core->state.kept_serial;
     promise->kept = kept;
     core->storage.epoch_persist_id = core->storage.next_persist_id++;

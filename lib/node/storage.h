@@ -76,6 +76,7 @@ struct mu_core_storage {
     bool is_kept_stored;           /* It is known to be on disk, or will be. */
     bool is_kept_empty;            /* Nothing is in it but: */
     uint64_t kept_removed_index;   /* See removed.h. */
+    uint64_t kept_unproven_serial; /* See unproven.h. */
     uint64_t kept_serial;          /* Of the state from which 'kept' was made. */
     uint64_t kept_stamp;           /* Changes with the state that was compared with it last. */
     uint32_t kept_locks_count;     /* Of that state. */

@@ -13,6 +13,7 @@
 #include "replica/runner.h"
 #include "replica/safety.h"
 #include "replica/ticket.h"
+#include "replica/unproven.h"
 
 /* Two TICKs: what a clock that is right can be away from the newest one. */
 static const int64_t WALL_SLACK_MS = 2000;
@@ -195,6 +196,7 @@ tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
     }
     mu_apply_remote_tick(apply, body, elapsed_ms);
     mu_dampen_tick(apply);
+    mu_unproven_on_tick(state);
     mu_failure_record_on_tick(apply);
     mu_runner_tick(apply);
     mu_fence_tick(apply);

@@ -219,6 +219,10 @@ void mu_apply_node_forget(struct mu_apply *apply, struct mu_state_node *node);
 /* Clears the history and the fail counts of 'node', so that its resources are probed again. */
 void mu_apply_node_refresh(struct mu_apply *apply, struct mu_state_node *node);
 
+/* Clears the failures of 'resource' on 'node', so that it is probed again. */
+void mu_apply_resource_cleanup(struct mu_apply *apply, struct mu_state_node *node,
+                               const char *resource);
+
 /* Adds an outcome; fill in the rest. */
 struct mu_outcome *mu_apply_add(struct mu_apply *apply,
                                 enum mu_outcome_type type);

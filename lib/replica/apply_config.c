@@ -22,6 +22,7 @@
 #include "replica/inactive_set.h"
 #include "replica/removed.h"
 #include "replica/revision.h"
+#include "replica/unproven.h"
 #include "wire/delta.h"
 
 static const char empty_xml[] =
@@ -518,7 +519,9 @@ proposal_commit(struct mu_apply *apply)
         mu_fence_retry(state);
     }
     mu_inactive_set_expand_changed(state);
+    mu_unproven_add_new(apply, &former);
     mu_removed_record_primitives(state, &former);
+    mu_unproven_retry_changed(apply);
     mu_inactive_set_drop_removed(state);
     mu_state_forget_durations(state);
     mu_failure_record_revise(apply);

@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "doc/doc.h"
 #include "replica/apply.h"
+#include "replica/unproven.h"
 
 bool
 mu_apply_are_others_down(const struct mu_state *state)
@@ -142,6 +143,8 @@ mu_apply_force(struct mu_apply *apply, const struct mu_body_request *body, struc
         }
         if (node->state != MU_NODE_STATE_DOWN) {
             mu_apply_confirm(apply, node, body->user);
+        } else if (mu_unproven_unblock(state, node->id, "")) {
+            mu_apply_touch(apply);
         }
         mu_text_buffer_add(&confirmed, "%s%s",
                            confirmed.length ? ", " : "; treated as powered off: ", node->name);

@@ -23,6 +23,7 @@
 #include "replica/runner.h"
 #include "replica/safety.h"
 #include "replica/ticket.h"
+#include "replica/unproven.h"
 #include "sched/intent.h"
 
 /* Strikes what has ended off the record; what goes on stays. */
@@ -293,6 +294,15 @@ mu_apply_node_refresh(struct mu_apply *apply, struct mu_state_node *node)
     mu_apply_touch(apply);
 }
 
+void
+mu_apply_resource_cleanup(struct mu_apply *apply, struct mu_state_node *node, const char *resource)
+{
+    (void)cleanup_node(apply, node, resource, false);
+    (void)counts_clear(apply->state, node, resource);
+    (void)marks_clear(apply->state, node, resource, MU_MARK_STOPS);
+    mu_apply_touch(apply);
+}
+
 static bool
 locks_clear(struct mu_state *state, const struct mu_state_node *node,
             const char *resource)
@@ -391,6 +401,10 @@ cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
             continue;
         }
         is_changed |= cleanup_node(apply, node, resource, body->is_all);
+        /* Where no probe can follow, the user must vouch for the node by naming it. */
+        if (*body->node || mu_state_is_reachable(state, node->id)) {
+            is_changed |= mu_unproven_unblock(state, node->id, resource);
+        }
         is_changed |= counts_clear(state, node, resource);
         is_changed |= marks_clear(state, node, resource, MU_MARK_DRILL);
         /* A refresh of everything is no word against a lock. */
@@ -550,6 +564,7 @@ mu_apply_confirm(struct mu_apply *apply, struct mu_state_node *node, const char 
 
     node->is_confirmed_off =
         !node->is_remote && mu_state_level(apply->state) >= MU_FEATURE_CONFIRMED_OFF;
+    (void)mu_unproven_unblock(state, node->id, "");
     if (mu_state_find_fence(state, node->id)) {
         struct mu_state_fence *fence = mu_state_find_fence(state, node->id);
 

@@ -19,6 +19,7 @@
 #include "replica/guest_record.h"
 #include "replica/inactive_set.h"
 #include "replica/runner.h"
+#include "replica/unproven.h"
 
 static enum mu_op_status
 status_of(enum mu_op_end end)
@@ -203,7 +204,10 @@ static void
 failure_write(struct mu_apply *apply, const struct mu_state_history *entry)
 {
     row_write(apply, *entry, MU_SLOT_FAILURE);
-    mu_apply_count_failure(apply, entry->node_id, entry->op);
+    /* A fail count would still ban the node when a probe has ended the block. */
+    if (!mu_unproven_find_block(apply->state, entry->node_id, entry->op.resource)) {
+        mu_apply_count_failure(apply, entry->node_id, entry->op);
+    }
 }
 
 static void
@@ -408,6 +412,7 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
     body = update_probe_resolve(apply, &flight, presumption_resolve(apply, &flight, body));
     entry = entry_make(&flight, body);
     stopped_monitor_resolve(state, &entry);
+    mu_unproven_on_result(apply, &entry);
     mark = entry_classify(&entry);
     node = mu_state_get_node(state, flight.node_id);
     mu_state_remove_pending_op(state, body->op_id);
@@ -438,6 +443,7 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
     }
     result_trace(apply, &entry, &body->result, flight.task, mark.is_expected);
     mu_former_agent_on_result(apply, &flight, &body->result);
+    mu_unproven_check_proof(apply, &entry);
     mu_runner_end_op(apply, &flight, mark.is_expected);
     if (is_news || (!mark.is_expected && flight.task != MU_TASK_NOTIFY) ||
         (flight.action == MU_PLAN_NONE && !state->is_plan_dropped)) {
@@ -527,5 +533,6 @@ mu_apply_recurring(struct mu_apply *apply, uint32_t node_id,
         failure_write(apply, &entry);
     }
     result_trace(apply, &entry, &body->result, MU_TASK_MONITOR, mark.is_expected);
+    mu_unproven_check_proof(apply, &entry);
     mu_apply_touch(apply);
 }

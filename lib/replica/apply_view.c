@@ -18,6 +18,7 @@
 #include "replica/inactive_set.h"
 #include "replica/old_reason.h"
 #include "replica/removed.h"
+#include "replica/unproven.h"
 
 bool
 mu_apply_may_rename(const struct mu_state *state, const char *name)
@@ -311,6 +312,7 @@ downgrade_to_level(struct mu_apply *apply)
     level_settle(state);
     mu_apply_procedures_downgrade(apply);
     mu_failure_record_revise(apply);
+    mu_unproven_on_view(state);
     if (mu_state_level(state) < MU_FEATURE_RULES_0_3) {
         mu_apply_jobs_downgrade(apply);
     }

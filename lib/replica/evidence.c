@@ -7,6 +7,7 @@
 #include "model/params.h"
 #include "model/status_edit.h"
 #include "replica/feature.h"
+#include "replica/unproven.h"
 
 static const size_t PARAMS_SIZE_MAX = (size_t)1 << 30;
 
@@ -60,6 +61,7 @@ mu_evidence_get_activity(const struct mu_state *state, const struct mu_state_his
     }
     if (is_op(row, "stop")) {
         return has_succeeded(row) ||
+                       mu_unproven_find_block(state, row->node_id, row->op.resource) ||
                        (!row->was_promoted && mu_evidence_is_failure_ignored(state, row))
                    ? MU_HOLD_NO
                    : MU_HOLD_YES;

@@ -9,7 +9,7 @@
  *
  * Invariant: an operation that failed or has no result never proves that a resource is stopped,
  * unless it reports that nothing runs there, or it is a stop with on-fail=ignore of an instance
- * that was not promoted. */
+ * that was not promoted. A block of unproven.h takes the place of its failed stop. */
 
 #include "replica/state.h"
 

@@ -87,6 +87,9 @@ enum {
     MU_FEATURE_MACHINE_ID = 9,
     /* Jobs have the extensions of job/job.h: several nodes, maps, and filters. */
     MU_FEATURE_JOB_EXTENSIONS = 9,
+
+    /* A failed stop blocks a resource that has never run, and fences no node; see unproven.h. */
+    MU_FEATURE_UNPROVEN = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

@@ -16,6 +16,7 @@
 #include "replica/former_agent.h"
 #include "replica/job_health.h"
 #include "replica/remotes.h"
+#include "replica/unproven.h"
 
 enum { TARGETS_MAX = 4, PROBES_MAX = 32 };
 
@@ -791,6 +792,10 @@ start_is_safe(const struct mu_state *state,
     }
     if (mu_remotes_find_by_connection(state, action->op.resource)) {
         return true; /* The remote node itself cuts off the former executor. */
+    }
+    if (mu_unproven_find_block(state, 0, action->op.resource)) {
+        mu_errbuf_set(err, "resource \"%s\" is blocked by a failed stop", action->op.resource);
+        return false;
     }
     subject = subject_make(state, action->op.resource);
     return !MU_ANY(node, state->nodes, state->nodes_count,

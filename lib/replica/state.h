@@ -339,6 +339,30 @@ struct mu_state_removed {
     const char *type;
 };
 
+/* The agent of a primitive that has never been seen running. */
+struct mu_state_new_agent {
+    uint64_t key;     /* A digest of the primitive's id and the agent's name. */
+    int64_t store_ms; /* Cluster time from which the disks keep it; 0: they do. */
+};
+
+/* A stop of such an agent that has failed. */
+struct mu_state_block {
+    uint64_t key; /* That of the agent. */
+    uint32_t node_id;
+    const char *resource; /* History id. */
+};
+
+/* See unproven.h. */
+struct mu_state_unproven {
+    uint64_t serial;                   /* Counts the changes of what the disks keep. */
+    struct mu_state_new_agent *agents; /* Sorted by key. */
+    uint32_t agents_count;
+    uint32_t agents_capacity;
+    struct mu_state_block *blocks;
+    uint32_t blocks_count;
+    uint32_t blocks_capacity;
+};
+
 /* Requests that were carried out; a repetition is not carried out again. */
 struct mu_state_request {
     uint64_t incarnation; /* Of the daemon that took it from the client. */
@@ -457,6 +481,7 @@ struct mu_state {
     int32_t agent_change_call_id; /* Later results of former agents are of such operations. */
     uint64_t superseded_index;    /* The older configuration of an unfenced voter, or 0. */
     uint64_t complete_epoch;      /* The newest in which this state was complete. */
+    struct mu_state_unproven unproven;
     struct mu_state_duration *durations;
     uint32_t durations_count;
     uint32_t durations_capacity;

@@ -12,6 +12,7 @@
 #include "replica/body.h"
 #include "replica/old_reason.h"
 #include "replica/state.h"
+#include "replica/unproven.h"
 #include "wire/archive.h"
 #include "wire/list.h"
 
@@ -641,6 +642,9 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
         mu_procedure_visit(archive, &state->jobs);
     }
     visit_additions_0_4(archive, state, is_own);
+    if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_UNPROVEN)) {
+        mu_unproven_visit(archive, &state->unproven);
+    }
     if (is_own) {
         mu_job_table_visit_digests(archive, &state->jobs);
     }

@@ -278,6 +278,42 @@ locks_fill(const struct mu_state *state, uint32_t node_id,
     to->resources_count = count;
 }
 
+/* A block outlives the history of its resource too. */
+static void
+blocks_fill(const struct mu_state *state, uint32_t node_id, struct mu_arena *arena,
+            struct mu_status_node *to)
+{
+    struct mu_status_resource *rows = NULL;
+    uint32_t count = to->resources_count;
+
+    for (uint32_t i = 0; i < state->unproven.blocks_count; i++) {
+        count += state->unproven.blocks[i].node_id == node_id;
+    }
+    if (count == to->resources_count) {
+        return;
+    }
+    rows = mu_arena_new(arena, struct mu_status_resource, count);
+    for (count = 0; count < to->resources_count; count++) {
+        rows[count] = to->resources[count];
+    }
+    for (uint32_t i = 0; i < state->unproven.blocks_count; i++) {
+        const char *id = state->unproven.blocks[i].resource;
+        uint32_t at;
+
+        if (state->unproven.blocks[i].node_id != node_id) {
+            continue;
+        }
+        at = MU_LOWER_BOUND(row, rows, count, strcmp(row->id, id) < 0);
+        if (at == count || strcmp(rows[at].id, id) != 0) {
+            memmove(&rows[at + 1], &rows[at], (count++ - at) * sizeof(*rows));
+            rows[at] = unknown_make(state, id);
+        }
+        rows[at].is_blocked = true;
+    }
+    to->resources = rows;
+    to->resources_count = count;
+}
+
 static void
 membership_fill(const struct mu_state *state, const struct mu_state_node *from,
                 struct mu_status_node *to)
@@ -495,6 +531,7 @@ node_fill(const struct mu_state *state, const struct mu_state_node *from,
     }
     locks_fill(state, from->id, arena, to);
     membership_fill(state, from, to);
+    blocks_fill(state, from->id, arena, to);
     if (from->is_remote) {
         remote_fill(state, from, to);
     }

@@ -104,6 +104,7 @@ snapshot_read(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     mu_bundle_build_replicas(sched);
     mu_node_state_run(sched);
     mu_failure_read_failcounts(sched);
+    mu_failure_read_blocks(sched);
     mu_history_run(sched);
     mu_flight_read(sched);
     mu_result_note_before(sched);

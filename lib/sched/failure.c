@@ -113,6 +113,42 @@ mu_failure_read_failcounts(struct mu_sched *sched)
     }
 }
 
+static void
+primitive_block(struct mu_sched *sched, uint32_t node, const struct mu_status_resource *known)
+{
+    const uint32_t config = mu_config_find_resource(
+        sched->config, mu_arena_strndup(sched->arena, known->id, strcspn(known->id, ":")));
+    const struct mu_plan_reason reason = {
+        .kind = MU_REASON_UNPROVEN,
+        .other_node = node,
+        .op = MU_FIND(op, known->ops, known->ops_count, op->task == MU_OP_TASK_STOP)};
+
+    if (config == MU_CONFIG_NONE || sched->traits[config].is_start_blocked) {
+        return;
+    }
+    sched->traits[config].is_start_blocked = true;
+    for (size_t i = 0; i < sched->resources.count; i++) {
+        if (sched->resources.items[i]->config == config) {
+            mu_score_give(sched, sched->resources.items[i], MU_STATE_NONE, -MU_SCORE_INFINITY,
+                          &reason);
+        }
+    }
+}
+
+void
+mu_failure_read_blocks(struct mu_sched *sched)
+{
+    for (uint32_t node = 0; node < sched->nodes_count; node++) {
+        const struct mu_status_node *status = sched->nodes[node].status;
+
+        for (uint32_t i = 0; i < status->resources_count; i++) {
+            if (status->resources[i].is_blocked) {
+                primitive_block(sched, node, &status->resources[i]);
+            }
+        }
+    }
+}
+
 /* The first entry whose name does not come before 'name'. */
 static size_t
 entry_lower_bound(const struct mu_sched *sched, uint32_t node, const char *name)
@@ -244,7 +280,8 @@ mu_failure_is_at_threshold(struct mu_sched *sched, struct mu_sched_resource *res
     int32_t threshold = resource->traits->migration_threshold;
     int32_t count;
 
-    if (sched->failcounts[node].count == 0 || threshold <= 0 || resource->is_failure_ignored) {
+    if (sched->failcounts[node].count == 0 || threshold <= 0 || resource->is_failure_ignored ||
+        resource->traits->is_start_blocked) {
         return false;
     }
     count = mu_failure_count(sched, resource, node, true, NULL);

@@ -26,6 +26,10 @@ enum mu_answer {
 /* Reads the fail counts of all nodes. */
 void mu_failure_read_failcounts(struct mu_sched *sched);
 
+/* Bans from all nodes each primitive whose history is marked as blocked on any node. Such a history
+ * is not replayed: the resource has never run, and must not hold up the ones that do. */
+void mu_failure_read_blocks(struct mu_sched *sched);
+
 /* Returns how often 'resource' failed on 'node', as recorded, and when last in
  * '*ret_last_ms' (0: unknown). With 'is_effective' failures older than
  * failure-timeout count as none. */

@@ -961,7 +961,7 @@ op_failed(struct mu_history *history)
     struct mu_sched_resource *resource = history->resource;
     const struct mu_sched_node *node = &sched->nodes[history->node];
     struct mu_sched_resource *banned =
-        resource->is_unique ? resource : mu_state_top(resource);
+        resource->is_unique || resource->traits->is_start_blocked ? resource : mu_state_top(resource);
     enum mu_answer answer =
         mu_failure_choose_recovery(sched, resource, history->node, history->op);
 
@@ -1337,6 +1337,10 @@ resource_replay(struct mu_sched *sched, uint32_t node, uint32_t at)
     }
     if (sched->options->shutdown_lock && known->shutdown_lock_ms != 0) {
         mu_location_read_lock(sched, node, history.resource, known);
+    }
+    if (known->is_blocked && known->ops_count > 0) {
+        mu_history_add_known(history.resource, node);
+        return;
     }
     if (mu_inactive_history_replay(sched, history.resource)) {
         target_role_apply(history.resource);

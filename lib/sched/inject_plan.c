@@ -192,6 +192,7 @@ history_clear(struct mu_status_resource *row)
 {
     row->ops_count = 0;
     row->shutdown_lock_ms = 0;
+    row->is_blocked = false;
 }
 
 /* After a reload, the start counts as having used the current parameters. */
@@ -253,6 +254,7 @@ op_result_record(struct simulation *simulation, struct mu_status_resource *row,
     if (!mark.may_stay_locked) {
         row->shutdown_lock_ms = mark.is_expected ? action->lock_ms : 0;
     }
+    row->is_blocked &= action->op.interval_ms > 0;
     row->class_name = action->agent.class_name;
     row->provider = action->agent.provider;
     row->type = action->agent.type;
@@ -529,7 +531,7 @@ histories_store(struct simulation *simulation)
             struct mu_status_resource *row = &rows->items.items[k];
 
             pending_ops_complete(simulation, row);
-            if (row->ops_count > 0 || row->shutdown_lock_ms != 0) {
+            if (row->ops_count > 0 || row->shutdown_lock_ms != 0 || row->is_blocked) {
                 resources[count++] = *row;
             }
         }

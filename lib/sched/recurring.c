@@ -269,7 +269,7 @@ mu_recurring_act(struct mu_sched *sched, struct mu_sched_resource *resource)
     const struct mu_config_resource *config;
     struct mu_sched_action *start = NULL;
 
-    if (resource->is_blocked || resource->is_in_maintenance ||
+    if (resource->is_blocked || resource->traits->is_start_blocked || resource->is_in_maintenance ||
         resource->config == MU_STATE_NONE) {
         return;
     }

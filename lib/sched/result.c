@@ -66,7 +66,7 @@ placements_list(struct mu_sched *sched, uint32_t *ret_count)
                 .locked_to = resource->lock_node,
                 .role = role_shown(resource),
                 .is_failed = resource->is_failed,
-                .is_blocked = resource->is_blocked,
+                .is_blocked = resource->is_blocked || resource->traits->is_start_blocked,
                 .is_managed = resource->is_managed,
                 .is_removed = resource->is_removed,
                 .is_disabled = resource->is_target_stopped,

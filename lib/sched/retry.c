@@ -52,7 +52,8 @@ is_down(const struct mu_sched *sched, const struct mu_sched_resource *resource)
 {
     return resource->kind == MU_RESOURCE_PRIMITIVE && resource->config != MU_STATE_NONE &&
            resource->is_managed && !resource->is_removed && !resource->is_target_stopped &&
-           !resource->is_connection && resource->lock_node == MU_STATE_NONE &&
+           !resource->traits->is_start_blocked && !resource->is_connection &&
+           resource->lock_node == MU_STATE_NONE &&
            (resource->assigned == MU_STATE_NONE ? resource->running_on.count == 0
                                                 : lacks_link(sched, resource, resource->assigned));
 }

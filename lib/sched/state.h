@@ -313,6 +313,7 @@ struct mu_traits {
     bool has_host_attributes; /* container-attribute-target=host */
     bool has_unused_notify;   /* A bundle with notify=true, which only its primitive obeys. */
     bool has_block_op; /* Some operation has on-fail=block. */
+    bool is_start_blocked; /* See mu_failure_read_blocks(). */
     int32_t clone_max;
     int32_t clone_node_max;
     int32_t clone_min;

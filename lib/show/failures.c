@@ -15,6 +15,7 @@
 #include "model/names.h"
 #include "model/stateless.h"
 #include "replica/old_reason.h"
+#include "replica/unproven.h"
 
 enum { RC_WORDS_COUNT = 10, ACTIONS_NAMED_MAX = 4 };
 
@@ -339,7 +340,10 @@ add_failure(struct report *report, const struct mu_state_history *failure)
                                 failure->op.resource);
     problem = problem_make(report, node, &mark, failure_text(node, failure, arena));
     problem.since_ms = failure->changed_ms;
-    if (is_well(report, instance, node)) {
+    if (mu_unproven_find_block(report->sight->state, node->id, failure->op.resource)) {
+        problem.detail = "blocked: its agent has never worked, so no node is fenced; correct the "
+                         "parameters, repair the agent and clean up, or delete the resource";
+    } else if (is_well(report, instance, node)) {
         problem.severity =
             is_unrecovered(report, instance, &mark) ? MU_SEVERITY_WARNING : MU_SEVERITY_NOTICE;
         problem.detail = recovery_describe(report, instance, &mark);

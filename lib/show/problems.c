@@ -21,6 +21,7 @@
 #include "replica/old_reason.h"
 #include "replica/removed.h"
 #include "replica/safety.h"
+#include "replica/unproven.h"
 #include "show/check_problems.h"
 #include "show/degraded.h"
 #include "show/diagnostic.h"
@@ -804,6 +805,18 @@ is_banned_by_fail_count(const struct report *report, const struct mu_tree_item *
     return false;
 }
 
+/* The block of a node that has left ends only with a cleanup that names the node. */
+static const char *
+cleanup_command(const struct report *report, const struct mu_tree_item *instance)
+{
+    const struct mu_state *state = report->sight->state;
+    const struct mu_state_block *block = mu_unproven_find_block(state, 0, instance->resource);
+
+    return mu_text_make(report->arena, "muster resource cleanup %s%s%s", instance->resource,
+                        block ? " " : "",
+                        block ? mu_state_find_node(state, block->node_id)->name : "");
+}
+
 /* Instances that should be somewhere and are not going to be, and those that
  * the cluster will not touch any more. Failures have been named already. */
 static void
@@ -836,10 +849,7 @@ add_unplaced(struct report *report)
                 .remedies.action = needs_cleanup           ? "cleanup"
                           : report->lacks_fencing ? "add-fence-device"
                                                   : NULL,
-                .remedies.command = needs_cleanup
-                                        ? mu_text_make(report->arena, "muster resource cleanup %s",
-                                                       one->resource)
-                                        : NULL});
+                .remedies.command = needs_cleanup ? cleanup_command(report, one) : NULL});
     }
 }
 

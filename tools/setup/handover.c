@@ -10,13 +10,14 @@
 #include "base/text.h"
 #include "base/value.h"
 #include "crm/values.h"
+#include "model/adopt_mark.h"
 #include "model/cib_pacemaker3.h"
 #include "model/cib_request.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/xml.h"
 #include "tools/setup/machine.h"
 
-#define MARK_ID "muster-adopt"
+#define MARK_ID MU_ADOPT_MARK_ID
 /* The id of the mark's property, if it has replaced maintenance-mode=false. */
 #define REPLACING_ID MARK_ID "-for-false"
 

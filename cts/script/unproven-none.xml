@@ -1,0 +1,15 @@
+<configuration>
+  <crm_config/>
+  <nodes/>
+  <resources>
+    <primitive id="fence" class="stonith" type="fence_sim">
+      <instance_attributes id="fence-params">
+        <nvpair id="fence-hosts" name="pcmk_host_list" value="n1 n2 n3"/>
+      </instance_attributes>
+    </primitive>
+    <group id="shop">
+      <primitive id="ip" class="ocf" provider="sim" type="Work"/>
+    </group>
+  </resources>
+  <constraints/>
+</configuration>

@@ -1,0 +1,398 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "replica/unproven.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/array.h"
+#include "base/rows.h"
+#include "base/text.h"
+#include "model/adopt_mark.h"
+#include "model/health_check.h"
+#include "model/names.h"
+#include "model/params.h"
+#include "model/status_edit.h"
+#include "replica/evidence.h"
+#include "replica/feature.h"
+
+/* A resource that starts within this time costs no write to disk. */
+static const int64_t STORE_DELAY_MS = 2000;
+
+static uint64_t
+key_make(const char *resource, struct mu_agent_spec agent)
+{
+    const char *parts[] = {agent.class_name, agent.provider ? agent.provider : "", agent.type};
+    struct mu_digest digest = mu_digest_of(resource, strcspn(resource, ":"));
+
+    for (size_t i = 0; i < MU_COUNT(parts); i++) {
+        digest = mu_digest_join(digest, mu_digest_of(parts[i], strlen(parts[i])));
+    }
+    return digest.low;
+}
+
+static struct mu_agent_spec
+agent_of(const struct mu_config_resource *primitive)
+{
+    return (struct mu_agent_spec){.class_name = primitive->class_name,
+                                  .provider = primitive->provider,
+                                  .type = primitive->type};
+}
+
+static struct mu_state_new_agent *
+agent_find(const struct mu_state *state, const char *resource, struct mu_agent_spec agent)
+{
+    const struct mu_state_unproven *list = &state->unproven;
+    const uint64_t key = list->agents_count > 0 ? key_make(resource, agent) : 0;
+    const uint32_t at = MU_LOWER_BOUND(one, list->agents, list->agents_count, one->key < key);
+
+    return at < list->agents_count && list->agents[at].key == key ? &list->agents[at] : NULL;
+}
+
+static int
+agent_cmp(const void *a, const void *b)
+{
+    const struct mu_state_new_agent *left = a;
+    const struct mu_state_new_agent *right = b;
+
+    return (left->key > right->key) - (left->key < right->key);
+}
+
+/* Marks the configured primitives that 'known' has, and the listed agents that it has. */
+static void
+known_mark(const struct mu_state *state, struct mu_removed known, bool *is_known, bool *is_used)
+{
+    for (uint32_t i = 0; i < known.count; i++) {
+        const char *id = known.items[i].resource;
+        const struct mu_agent_spec agent = mu_removed_get_agent(&known.items[i]);
+        const struct mu_state_new_agent *listed = agent_find(state, id, agent);
+        const uint32_t index = mu_config_find_resource(state->config, id);
+
+        if (listed) {
+            is_used[listed - state->unproven.agents] = true;
+        }
+        if (index != MU_CONFIG_NONE &&
+            state->config->resources[index].kind == MU_RESOURCE_PRIMITIVE) {
+            is_known[index] |= !mu_evidence_is_other_agent(state->config, id, &agent);
+        }
+    }
+}
+
+/* What comes from Pacemaker might have run for years, even if no probe finds it now. */
+static bool
+is_adopting(const struct mu_state *state)
+{
+    return MU_ANY(set, state->config->properties.blocks, state->config->properties.count,
+                  mu_text_equal_or_null(set->id, MU_ADOPT_MARK_ID));
+}
+
+void
+mu_unproven_add_new(struct mu_apply *apply, const struct mu_removed *former)
+{
+    struct mu_state *state = apply->state;
+    struct mu_state_unproven *list = &state->unproven;
+    const struct mu_config *config = state->config;
+    const uint32_t count = list->agents_count;
+    bool *is_known = mu_arena_new(apply->scratch, bool, config->resources_count + 1);
+    bool *is_used = mu_arena_new(apply->scratch, bool, count + 1);
+
+    if (mu_state_level(state) < MU_FEATURE_UNPROVEN || is_adopting(state)) {
+        return;
+    }
+    known_mark(state, *former, is_known, is_used);
+    known_mark(state, mu_removed_list_unstopped(apply->scratch, state, SIZE_MAX), is_known,
+               is_used);
+    MU_KEEP_IF(one, list->agents, list->agents_count, is_used[one - list->agents]);
+    list->serial += list->agents_count < count;
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        const struct mu_config_resource *one = &config->resources[i];
+
+        if (!is_known[i] && one->kind == MU_RESOURCE_PRIMITIVE &&
+            one->agent_class != MU_AGENT_FENCE && one->remote_node == MU_CONFIG_NONE) {
+            MU_ROWS_ROOM(state->arena, list->agents, list->agents_count, list->agents_capacity);
+            list->agents[list->agents_count++] =
+                (struct mu_state_new_agent){.key = key_make(one->id, agent_of(one)),
+                                            .store_ms = state->time_ms + STORE_DELAY_MS};
+        }
+    }
+    MU_SORT(list->agents, list->agents_count, agent_cmp);
+}
+
+const struct mu_state_block *
+mu_unproven_find_block(const struct mu_state *state, uint32_t node_id, const char *resource)
+{
+    return MU_FIND(block, state->unproven.blocks, state->unproven.blocks_count,
+                   (node_id == 0 || block->node_id == node_id) &&
+                       mu_text_equal(block->resource, resource) &&
+                       mu_state_find_node(state, block->node_id));
+}
+
+/* Without its block, the record of the failed stop would have the node fenced. */
+static void
+block_end(struct mu_state *state, const struct mu_state_block *block)
+{
+    struct mu_state_unproven *list = &state->unproven;
+    const struct mu_state_history *last =
+        mu_evidence_find_last_op(state, block->node_id, block->resource);
+    const bool is_presumed = last && !mu_text_equal(last->op.name, "stop");
+
+    (void)mu_state_forget(state, &(struct mu_state_filter){.node_id = block->node_id,
+                                                           .resource = block->resource,
+                                                           .failures_only = is_presumed});
+    list->blocks[block - list->blocks] = list->blocks[list->blocks_count - 1];
+    list->blocks_count--;
+    list->serial++;
+}
+
+static void
+block_clean_up(struct mu_apply *apply, const struct mu_state_block *block)
+{
+    struct mu_state_node *node = mu_state_get_node(apply->state, block->node_id);
+
+    if (node) {
+        mu_apply_resource_cleanup(apply, node, block->resource);
+    }
+    block_end(apply->state, block);
+}
+
+bool
+mu_unproven_unblock(struct mu_state *state, uint32_t node_id, const char *resource)
+{
+    const uint32_t count = state->unproven.blocks_count;
+    const uint32_t index =
+        count > 0 ? mu_config_find_resource(state->config, resource) : MU_CONFIG_NONE;
+
+    for (uint32_t i = count; i-- > 0;) {
+        const struct mu_state_block *block = &state->unproven.blocks[i];
+
+        if (block->node_id == node_id &&
+            (!*resource || mu_text_equal(block->resource, resource) ||
+             (index != MU_CONFIG_NONE &&
+              mu_apply_belongs_to(state->config, block->resource, index)))) {
+            block_end(state, block);
+        }
+    }
+    return state->unproven.blocks_count < count;
+}
+
+static bool
+is_obsolete(const struct mu_state *state, const struct mu_state_block *block)
+{
+    const uint32_t index = mu_state_find_primitive(state->config, block->resource);
+
+    return index == MU_CONFIG_NONE || !mu_state_find_node(state, block->node_id) ||
+           state->config->resources[index].kind != MU_RESOURCE_PRIMITIVE ||
+           key_make(block->resource, agent_of(&state->config->resources[index])) != block->key;
+}
+
+static struct mu_params
+stop_params_resolve(struct mu_apply *apply, const struct mu_state_history *stop)
+{
+    const struct mu_state *state = apply->state;
+    const struct mu_params_context context = {
+        .config = state->config,
+        .resource = mu_state_find_primitive(state->config, stop->op.resource),
+        .node = mu_state_node_status(state, stop->node_id, apply->scratch),
+        .now_ms = state->wall_ms};
+    struct mu_params params;
+
+    mu_params_resolve(apply->scratch, &context, "stop", 0, &params);
+    return params;
+}
+
+static bool
+has_other_params(struct mu_apply *apply, const struct mu_state_block *block)
+{
+    const struct mu_state_history *stop =
+        mu_evidence_find_last_op(apply->state, block->node_id, block->resource);
+    char digest[MU_DIGEST_TEXT_SIZE];
+    struct mu_params params;
+
+    if (!stop || !*stop->params_digest || !mu_state_is_reachable(apply->state, block->node_id)) {
+        return false;
+    }
+    params = stop_params_resolve(apply, stop);
+    mu_params_digest(&params, digest);
+    return !mu_text_equal(digest, stop->params_digest);
+}
+
+static void
+abandonment_trace(struct mu_apply *apply, uint32_t node_id, const char *resource)
+{
+    const struct mu_trace about = {.resource = resource,
+                                   .node = mu_apply_node_name(apply, node_id)};
+
+    mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_RESULT, &about,
+                   "ignoring the failed stop of resource \"%s\" on node \"%s\": its agent has "
+                   "never worked, and is no longer configured; check the node for leftovers",
+                   resource, about.node);
+}
+
+void
+mu_unproven_retry_changed(struct mu_apply *apply)
+{
+    for (uint32_t i = apply->state->unproven.blocks_count; i-- > 0;) {
+        const struct mu_state_block *block = &apply->state->unproven.blocks[i];
+
+        if (is_obsolete(apply->state, block)) {
+            abandonment_trace(apply, block->node_id, block->resource);
+            block_clean_up(apply, block);
+        } else if (has_other_params(apply, block)) {
+            block_clean_up(apply, block);
+        }
+    }
+}
+
+/* For a stop, the scheduler takes all other values of on-fail as the default. */
+static bool
+has_own_recovery(struct mu_apply *apply, const struct mu_state_history *stop)
+{
+    const enum mu_on_fail on_fail = stop_params_resolve(apply, stop).on_fail;
+
+    return on_fail == MU_ON_FAIL_IGNORE || on_fail == MU_ON_FAIL_BLOCK ||
+           on_fail == MU_ON_FAIL_RESTART || on_fail == MU_ON_FAIL_FENCE;
+}
+
+void
+mu_unproven_on_result(struct mu_apply *apply, struct mu_state_history *entry)
+{
+    struct mu_state *state = apply->state;
+    struct mu_state_unproven *list = &state->unproven;
+    const char *resource = entry->op.resource;
+    const struct mu_state_block *block = mu_unproven_find_block(state, entry->node_id, resource);
+    struct mu_state_new_agent *agent = agent_find(state, resource, entry->agent);
+    struct mu_state_block added = {.node_id = entry->node_id, .resource = resource};
+
+    /* A node that has rejoined is probed, and that result replaces what was known. */
+    if (block && entry->op.interval_ms == 0 && mu_names_is_among(entry->op.name, "monitor stop")) {
+        block_end(state, block);
+        mu_apply_touch(apply);
+    }
+    if (!agent || !mu_text_equal(entry->op.name, "stop") ||
+        entry->status == MU_OP_STATUS_CANCELLED ||
+        (entry->status == MU_OP_STATUS_DONE && entry->rc == MU_RC_OK)) {
+        return;
+    }
+    added.key = agent->key;
+    if (is_obsolete(state, &added)) {
+        abandonment_trace(apply, entry->node_id, resource);
+        entry->status = MU_OP_STATUS_DONE;
+        entry->rc = MU_RC_OK;
+    } else if (!has_own_recovery(apply, entry)) {
+        MU_ROWS_ROOM(state->arena, list->blocks, list->blocks_count, list->blocks_capacity);
+        list->blocks[list->blocks_count++] = added;
+        list->serial++;
+        agent->store_ms = 0;
+    }
+}
+
+/* A health check runs only after the agent has reported success. */
+static bool
+shows_running(const struct mu_state_history *entry)
+{
+    return entry->status == MU_OP_STATUS_DONE &&
+           (mu_status_rc_is_running(entry->rc) || entry->rc == MU_RC_HEALTH_CHECK) &&
+           mu_names_is_among(entry->op.name, "start monitor promote migrate_from");
+}
+
+void
+mu_unproven_check_proof(struct mu_apply *apply, const struct mu_state_history *entry)
+{
+    struct mu_state_unproven *list = &apply->state->unproven;
+    const struct mu_state_new_agent *agent =
+        agent_find(apply->state, entry->op.resource, entry->agent);
+    uint64_t key;
+
+    if (!agent || !shows_running(entry)) {
+        return;
+    }
+    key = agent->key;
+    list->serial += agent->store_ms == 0;
+    MU_KEEP_IF(one, list->agents, list->agents_count, one->key != key);
+    /* The agent might have been repaired, so only a new failure has a node fenced. */
+    for (uint32_t i = list->blocks_count; i-- > 0;) {
+        if (list->blocks[i].key == key) {
+            block_clean_up(apply, &list->blocks[i]);
+        }
+    }
+}
+
+void
+mu_unproven_on_tick(struct mu_state *state)
+{
+    for (uint32_t i = 0; i < state->unproven.agents_count; i++) {
+        struct mu_state_new_agent *agent = &state->unproven.agents[i];
+
+        if (agent->store_ms != 0 && agent->store_ms <= state->time_ms) {
+            agent->store_ms = 0;
+            state->unproven.serial++;
+        }
+    }
+}
+
+/* A node can have left the nodelist, and a disk's blocks can be older than its configuration. */
+void
+mu_unproven_on_view(struct mu_state *state)
+{
+    if (mu_state_level(state) < MU_FEATURE_UNPROVEN) {
+        state->unproven = (struct mu_state_unproven){0};
+    }
+    for (uint32_t i = state->unproven.blocks_count; i-- > 0;) {
+        if (is_obsolete(state, &state->unproven.blocks[i])) {
+            block_end(state, &state->unproven.blocks[i]);
+        }
+    }
+}
+
+/* A quarter of the space is reserved for blocked resources, which would have every node fenced. */
+struct mu_state_unproven
+mu_unproven_list_stored(const struct mu_state *state, struct mu_arena *arena, size_t size_max)
+{
+    const struct mu_state_unproven *all = &state->unproven;
+    const size_t row_size = 2 * sizeof(uint64_t);
+    struct mu_state_unproven list = {
+        .serial = all->serial,
+        .agents = mu_arena_new(arena, struct mu_state_new_agent, all->agents_count + 1),
+        .blocks = all->blocks};
+    size_t size = 0;
+
+    for (uint32_t i = 0; i < all->agents_count; i++) {
+        const struct mu_state_new_agent *agent = &all->agents[i];
+
+        if (agent->store_ms == 0 && size + row_size <= size_max &&
+            (size < size_max / 4 * 3 ||
+             MU_ANY(block, all->blocks, all->blocks_count, block->key == agent->key))) {
+            list.agents[list.agents_count++] = *agent;
+            size += row_size;
+        }
+    }
+    for (; list.blocks_count < all->blocks_count; list.blocks_count++) {
+        size += 2 * row_size + strlen(all->blocks[list.blocks_count].resource);
+        if (size > size_max) {
+            break;
+        }
+    }
+    return list;
+}
+
+static void
+agent_visit(struct mu_archive *archive, struct mu_state_new_agent *agent)
+{
+    mu_archive_u64(archive, &agent->key);
+    mu_archive_i64(archive, &agent->store_ms);
+}
+
+static void
+block_visit(struct mu_archive *archive, struct mu_state_block *block)
+{
+    mu_archive_u64(archive, &block->key);
+    mu_archive_u32(archive, &block->node_id);
+    mu_archive_text(archive, &block->resource);
+}
+
+void
+mu_unproven_visit(struct mu_archive *archive, struct mu_state_unproven *list)
+{
+    mu_archive_u64(archive, &list->serial);
+    MU_ARCHIVE_ROWS(archive, list->agents, list->agents_count, list->agents_capacity, agent_visit);
+    MU_ARCHIVE_ROWS(archive, list->blocks, list->blocks_count, list->blocks_capacity, block_visit);
+}
