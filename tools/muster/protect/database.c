@@ -3,7 +3,6 @@
  *
  * Whatever can fail is done while the database still runs; the primary stops last. */
 #include "tools/muster/protect/database.h"
-#include "tools/common/cli/result.h"
 #include "tools/common/client/live.h"
 
 #include <limits.h>
@@ -391,9 +390,7 @@ mu_protect_take_database(struct mu_cib_edit *edit, void *context)
     if (mu_cib_edit_has_changed(edit) || json_array_size(protect->steps) > 0) {
         code = change_apply(&database, edit);
     } else {
-        mu_result_set_changed(tool, false);
-        mu_cib_edit_report_unchanged(edit);
-        mu_tool_say(tool, "nothing to change");
+        mu_protect_report_unchanged(protect, edit, NULL);
     }
     if (code || tool->is_dry_run) {
         return code;

@@ -19,7 +19,6 @@
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
-#include "tools/common/cli/result.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
 #include "tools/common/client/request.h"
@@ -483,6 +482,7 @@ static int
 unchanged_report(const struct mu_protect *protect, struct mu_cib_edit *edit)
 {
     const struct mu_takeover *takeover = &protect->takeover;
+    const char *node = NULL;
 
     if (!takeover->holder ||
         (takeover->unit && !json_object_get(takeover->holder->facts, "error") &&
@@ -490,10 +490,10 @@ unchanged_report(const struct mu_protect *protect, struct mu_cib_edit *edit)
         mu_tool_warn(edit->tool,
                      "group \"%s\" is configured, but is not running; run \"muster why %s\"",
                      protect->name, takeover->unit ? protect->unit_id : protect->address_id);
+    } else {
+        node = takeover->holder->name;
     }
-    mu_result_set_changed(edit->tool, false);
-    mu_cib_edit_report_unchanged(edit);
-    mu_tool_say(edit->tool, "nothing to change");
+    mu_protect_report_unchanged(protect, edit, node);
     return mu_client_settle(edit->tool);
 }
 

@@ -107,4 +107,8 @@ MU_NODISCARD int mu_protect_report_findings(struct mu_protect *protect);
 MU_NODISCARD int mu_protect_confirm(struct mu_protect *protect, struct mu_cib_edit *edit,
                                     struct mu_snapshot *after);
 
+/* Reports that nothing needs a change, with the usual JSON fields. A null 'node' is omitted. */
+void mu_protect_report_unchanged(const struct mu_protect *protect, const struct mu_cib_edit *edit,
+                                 const char *node);
+
 #endif /* MU_TOOLS_MUSTER_PROTECT_H */

@@ -375,6 +375,17 @@ commit_check(struct mu_cib_edit *edit)
     return refusal ? mu_diagnostic_refuse(tool, refusal, false) : MU_TOOL_OK;
 }
 
+void
+mu_protect_report_unchanged(const struct mu_protect *protect, const struct mu_cib_edit *edit,
+                            const char *node)
+{
+    mu_diagnostic_annotate(edit->tool, json_pack("{s:s, s:O, s:s*}", "name", protect->name, "steps",
+                                                 protect->steps, "node", node));
+    mu_result_set_changed(edit->tool, false);
+    mu_cib_edit_report_unchanged(edit);
+    mu_tool_say(edit->tool, "nothing to change");
+}
+
 int
 mu_protect_confirm(struct mu_protect *protect, struct mu_cib_edit *edit, struct mu_snapshot *after)
 {
