@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A rolling upgrade from the oldest supported release, under a database and jobs.
+"""A rolling upgrade from the previous release, under a database and jobs.
 
 The old release is built from the git history, unless MUSTER_OLD_TREE names a
 directory into which it was installed with "make install DESTDIR=...".
@@ -24,7 +24,7 @@ sys.path.insert(0, HERE)
 import test_database  # noqa: E402
 from lab import COMMAND_S, SKIPPED, Lab, arming, run_tests  # noqa: E402
 
-OLD_COMMIT = "4d33d73270131a4f16a47dab5e5d54f7628d444c"  # Release 0.3.
+OLD_COMMIT = "016654030848a74aa0c70ae2c4ed858876628047"  # Release 0.4.
 OLD_TREE = os.environ.get("MUSTER_OLD_TREE")
 GIT = ["git", "-c", "safe.directory=*", "-C", f"{HERE}/../.."]
 # The programs that run during the test: their installed paths, and the old make targets.
@@ -211,7 +211,10 @@ class UpdateAcrossReleases(RollingUpgrade):
             self.lab.wait(lambda: self.status()["health"] == "healthy", "the cluster is healthy")
             self.good("drill", "--live", "--yes", subject, "--output", f"/run/{subject}.txt")
             self.assertEqual(self.resource("app")["nodes"], ["node2"])
-        self.assertIn("release 0.3", self.tool("cluster", "rotate-keys").stderr)
+        # The two releases record a script's value differently, unless the gate is closed.
+        self.lab.run("node1", "/usr/libexec/muster/pcmk/crm_attribute", "-n", "rack", "-v", "7")
+        self.settle("node2")
+        self.assertEqual(self.good("api", "writers", node="node1"), self.good("api", "writers", node="node2"))
 
     def test_a_paused_update_continues(self):
         self.good("configure", "load", "update", "-", "--wait", text=(

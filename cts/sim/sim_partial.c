@@ -74,7 +74,8 @@ static bool
 can_lose_former_agent(const struct mu_sim *sim)
 {
     return mu_sim_has(&sim->options, MU_SIM_FORCE) ||
-           MU_ANY(node, sim->nodes + 1, sim->options.nodes_count, node->feature_level != 0);
+           MU_ANY(node, sim->nodes + 1, sim->options.nodes_count,
+                  node->feature_level == MU_FEATURE_LEVEL_MIN);
 }
 
 void

@@ -176,16 +176,23 @@ on_upgrade(struct mu_sim *sim, const struct mu_sim_event *event)
     mu_sim_node_kill(sim, event->node);
 }
 
-/* Its daemon joins with the previous release, so the others downgrade their state. */
+/* The oldest partner closes the most gates, so it gets most of the runs. */
+static uint32_t
+earlier_level(const struct mu_sim *sim)
+{
+    return sim->options.seed % 3 == 2 ? MU_FEATURE_LEVEL - 1 : MU_FEATURE_LEVEL_MIN;
+}
+
+/* Its daemon joins with an earlier release, so the others downgrade their state. */
 static void
 on_downgrade(struct mu_sim *sim, const struct mu_sim_event *event)
 {
-    sim->nodes[event->node].feature_level = MU_FEATURE_LEVEL - 1;
+    sim->nodes[event->node].feature_level = earlier_level(sim);
     mu_sim_story_tell(sim, event->node, "is downgraded");
     mu_sim_node_kill(sim, event->node);
 }
 
-/* One node has the previous release for a while, which meets the jobs that it does not support. */
+/* One node has an earlier release for a while, which meets the jobs that it does not support. */
 static void
 downgrade_init(struct mu_sim *sim, struct mu_prng *prng)
 {
@@ -198,7 +205,7 @@ downgrade_init(struct mu_sim *sim, struct mu_prng *prng)
                        (struct mu_sim_event){.handler = on_upgrade, .node = node});
 }
 
-/* All begin with the previous release, and are upgraded one after the other. */
+/* All begin with an earlier release, and are upgraded one after the other. */
 static void
 upgrades_init(struct mu_sim *sim)
 {
@@ -210,7 +217,7 @@ upgrades_init(struct mu_sim *sim)
         return;
     }
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
-        sim->nodes[node].feature_level = MU_FEATURE_LEVEL - 1;
+        sim->nodes[node].feature_level = earlier_level(sim);
         mu_sim_world_after(&sim->world,
                            mu_sim_world_draw(&prng, 5000000, sim->options.faults_us),
                            (struct mu_sim_event){.handler = on_upgrade, .node = node});

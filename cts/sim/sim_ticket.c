@@ -22,7 +22,7 @@ on_request(struct mu_sim *sim, const struct mu_sim_event *event)
         self->requests[self->requests_count++] = &sim->clients.requests[index];
     }
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
-        if (sim->nodes[node].feature_level != 0) {
+        if (sim->nodes[node].feature_level == MU_FEATURE_LEVEL_MIN) {
             self->mixed_count = self->requests_count;
         }
     }
