@@ -3,7 +3,7 @@
 
 The checks compare what the cluster reports with what the earlier release reported (expected/ in the
 archive), and then let the interrupted work continue. They compare data, never the wording of a message.
-The archives of 0.2 and 0.3 share one scenario, whose checks are here.
+The archives of 0.2 and later share one scenario, whose checks are here.
 """
 
 import json
@@ -26,6 +26,8 @@ printf '#!/bin/sh\necho "$CRM_alert_recipient $team" >>/tmp/alerts\n' >/opt/site
 chmod 755 /opt/site/alert
 """
 IGNORED: set[str] = set()  # Keys that are compared nowhere; set by the test of a release.
+REWRITTEN: set[str] = set()  # Objects that an agent changes after the start; likewise.
+SENTENCES_AND_MEASUREMENTS = {"text", "reason", "fence_cause", "problem", "usage"}
 
 
 class StateTest(PromiseTest):
@@ -85,6 +87,14 @@ def all_jobs() -> dict[int, Any]:
             if j["name"] != "filler"}
 
 
+def facts(status: Any) -> Any:
+    """What was the case, without what a release concludes from it."""
+    return {"cluster": {k: status["cluster"][k] for k in ("revision", "quorate", "coordinator")},
+            "nodes": {n["name"]: [n["kind"], n["online"]] for n in status["nodes"]},
+            "resources": {r["id"]: [r["role"], r["nodes"]] for r in status["resources"] if r["kind"] == "primitive"},
+            "fencing": [[f["target"], f["state"]] for f in status["fencing"]]} if "cluster" in status else status
+
+
 def difference(was: Any, now: Any, ignore: tuple[str, ...] = (), path: str = "") -> Any:
     """The first place where 'now' lacks or contradicts something of 'was', or None. New keys are allowed."""
     if isinstance(was, dict) and isinstance(now, dict):
@@ -119,7 +129,8 @@ def objects(xml: str, section: str = "configuration") -> dict[str, Any]:
 def check_configuration() -> None:
     now = objects(ask("api cib").get("xml", ""))
     for name, was in objects(old("cib")).items():
-        preserved(name, was, now.get(name))
+        if name not in REWRITTEN:
+            preserved(name, was, now.get(name))
     for node in NODES:
         listed = {r["revision"]: r for r in ask("revisions", node).get("revisions", [])}
         preserved("the list of revisions on " + node, {r["revision"]: r for r in old("revisions")}, listed,

@@ -13,26 +13,17 @@ import sys
 sys.dont_write_bytecode = True
 import stored
 from promise import NODES, holds, main, run_parts, until
-from stored import archive, ask, difference, objects, old, preserved, sh
+from stored import archive, ask, difference, facts, objects, old, preserved, sh
 from lab import DEADLINE_S
 
 FILES = dict(dict.fromkeys(NODES, "var/lib/muster etc/corosync/corosync.conf etc/corosync/authkey"),
              remote1="var/lib/muster etc/muster/remote.key", witness="var/lib/muster-witness etc/muster/witness")
-# Sentences and measurements.
-stored.IGNORED |= {"text", "reason", "fence_cause", "problem", "usage"}
+stored.IGNORED |= stored.SENTENCES_AND_MEASUREMENTS
 
 
 def is_armed():
     return [n.get("armed") or (n.get("lease") or {}).get("state") == "armed"
             for n in ask("status").get("nodes", [])] == [True] * 4
-
-
-def facts(status):
-    """What was the case, without what a release concludes from it."""
-    return {"cluster": {k: status["cluster"][k] for k in ("revision", "quorate", "coordinator")},
-            "nodes": {n["name"]: [n["kind"], n["online"]] for n in status["nodes"]},
-            "resources": {r["id"]: [r["role"], r["nodes"]] for r in status["resources"] if r["kind"] == "primitive"},
-            "fencing": [[f["target"], f["state"]] for f in status["fencing"]]} if "cluster" in status else status
 
 
 def check_fencing():
