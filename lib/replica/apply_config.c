@@ -505,7 +505,7 @@ proposal_commit(struct mu_apply *apply)
     if (r < 0) {
         return;
     }
-    mu_apply_remote_config(apply, &former, proposal.was_interrupted);
+    mu_apply_remote_config(apply, &former, &proposal);
     mu_apply_roles_moved(apply);
     state->revisions = mu_revision_after(state->arena, state, &proposal);
     state->writers = proposal.writers;

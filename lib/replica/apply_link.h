@@ -54,9 +54,9 @@ void mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms);
 /* Rows (apply_remote.c). */
 
 /* Adds and removes rows to match a new configuration. 'former' has the primitives of the one
- * before. With 'was_interrupted', a member that has left might have acted on it already. */
+ * before. 'proposal' is not in the log of revisions yet. */
 void mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *former,
-                            bool was_interrupted);
+                            const struct mu_state_proposal *proposal);
 
 /* Follows a view that was applied to a state of 'epoch_before'. */
 void mu_apply_remote_on_new_view(struct mu_apply *apply, const struct mu_body_view *view,

@@ -351,25 +351,6 @@ has_new_service(const struct mu_config *config, const struct mu_removed *former)
     return all > known;
 }
 
-/* Nodes that arrive together with resources can be those of an earlier cluster, and still run
- * them: startup-fencing applies. A node that is added by itself is new, as a new voter is. */
-void
-mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *former,
-                       bool was_interrupted)
-{
-    struct mu_state *state = apply->state;
-    const struct mu_config *config = state->config;
-    bool is_loaded = config->options.fencing_enabled && config->options.startup_fencing &&
-                     has_new_service(config, former);
-
-    nodes_sync_with_config(apply, is_loaded ? SUSPECTS_ENABLED : SUSPECTS_NONE);
-    for (uint32_t i = 0; was_interrupted && i < state->nodes_count; i++) {
-        if (state->nodes[i].executor_id == 0) {
-            mu_apply_remote_clear_unreliable_lease(apply, &state->nodes[i]);
-        }
-    }
-}
-
 static bool
 is_untracked_remote(const struct mu_state *state, const struct mu_config *config, const char *name)
 {
@@ -379,6 +360,77 @@ is_untracked_remote(const struct mu_state *state, const struct mu_config *config
            entry->remote_kind == MU_REMOTE_KIND_REMOTE && !is_disabled(state, config, entry) &&
            !mu_state_find_node(state, mu_state_remote_id(name)) &&
            !mu_state_find_node_by_name(state, name);
+}
+
+/* Returns the address of the remote node 'name', or null if 'config' has no such node. */
+static const char *
+server_find(const struct mu_state *state, const struct mu_config *config, const char *name)
+{
+    const struct mu_config_node *entry = mu_config_find_node(config, name);
+    struct mu_params_context context = {.config = config, .now_ms = state->wall_ms};
+    const char *server;
+
+    if (!entry || entry->connection == MU_CONFIG_NONE ||
+        entry->remote_kind != MU_REMOTE_KIND_REMOTE) {
+        return NULL;
+    }
+    context.resource = entry->connection;
+    server = mu_params_lookup_param(&context, "server");
+    return server ? server : name;
+}
+
+/* A row is removed only when its node is down. So a machine that an earlier revision has, but that
+ * has no row, was emptied by this cluster, and is down as if it had never been removed. */
+static void
+returning_nodes_add(struct mu_apply *apply, const struct mu_state_proposal *proposal)
+{
+    struct mu_state *state = apply->state;
+    MU_VEC(struct mu_earlier_lookup) added = {0};
+    struct mu_state *logged;
+
+    for (uint32_t i = 0; i < state->config->nodes_count; i++) {
+        if (is_untracked_remote(state, state->config, state->config->nodes[i].name)) {
+            mu_vec_add(apply->scratch, &added)->id = state->config->nodes[i].name;
+        }
+    }
+    if (added.count == 0) {
+        return;
+    }
+    logged = mu_arena_copy(apply->scratch, state, sizeof(*state));
+    logged->revisions = mu_revision_after(apply->scratch, state, proposal);
+    mu_earlier_find_last(apply->scratch, logged, added.items, added.count);
+    for (size_t i = 0; i < added.count && state->nodes_count < MU_NODES_COUNT_MAX; i++) {
+        const struct mu_earlier_lookup *one = &added.items[i];
+
+        if (one->was_applied && mu_text_equal_or_null(server_find(state, one->config, one->id),
+                                                      server_find(state, state->config, one->id))) {
+            mu_apply_touch(apply);
+            (void)mu_state_add_remote(state, one->id, MU_REMOTE_KIND_REMOTE);
+        }
+    }
+}
+
+/* Nodes that arrive together with resources can be those of an earlier cluster, and still run
+ * them: startup-fencing applies. A node that is added by itself is new, as a new voter is. */
+void
+mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *former,
+                       const struct mu_state_proposal *proposal)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_config *config = state->config;
+    bool is_loaded = config->options.fencing_enabled && config->options.startup_fencing &&
+                     has_new_service(config, former);
+
+    if (is_loaded && mu_state_level(state) >= MU_FEATURE_RETURNING_REMOTE) {
+        returning_nodes_add(apply, proposal);
+    }
+    nodes_sync_with_config(apply, is_loaded ? SUSPECTS_ENABLED : SUSPECTS_NONE);
+    /* A member that has left might have acted on an interrupted proposal already. */
+    for (uint32_t i = 0; proposal->was_interrupted && i < state->nodes_count; i++) {
+        if (state->nodes[i].executor_id == 0) {
+            mu_apply_remote_clear_unreliable_lease(apply, &state->nodes[i]);
+        }
+    }
 }
 
 static struct mu_removed

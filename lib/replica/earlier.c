@@ -1,8 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "replica/earlier.h"
 
+#include <string.h>
+
+#include "base/array.h"
 #include "base/text.h"
 #include "doc/doc.h"
+#include "wire/delta.h"
+
+enum { SEARCHED_IDS_MAX = 16 };
 
 const struct mu_config *
 mu_earlier_parse(struct mu_arena *arena, struct mu_span xml)
@@ -69,4 +75,51 @@ mu_earlier_list(struct mu_arena *arena, const struct mu_state *state,
     }
     *ret_count = count;
     return list;
+}
+
+/* For a few IDs, a search of the text saves most of the parsing. */
+static bool
+may_define_any(struct mu_arena *arena, struct mu_span xml, const struct mu_earlier_lookup *lookups,
+               size_t count)
+{
+    const char *text = mu_arena_strndup(arena, (const char *)xml.data, xml.size);
+
+    return count > SEARCHED_IDS_MAX ||
+           MU_ANY(one, lookups, count,
+                  !one->config && strstr(text, mu_text_make(arena, " id=\"%s\"", one->id)));
+}
+
+void
+mu_earlier_find_last(struct mu_arena *arena, const struct mu_state *state,
+                     struct mu_earlier_lookup *lookups, size_t count)
+{
+    size_t budget = MU_EARLIER_SIZE_MAX + state->config_xml.size;
+    struct mu_span xml = state->config_xml;
+    struct mu_arena *steps[] = {mu_arena_new_child(arena, arena->size_max),
+                                mu_arena_new_child(arena, arena->size_max)};
+
+    for (uint32_t i = state->revisions.count; i > 1 && MU_ANY(one, lookups, count, !one->config);
+         i--) {
+        const struct mu_revision *revision = &state->revisions.items[i - 2];
+        const struct mu_config *config;
+
+        mu_arena_reset(steps[i % 2]); /* The other one holds the base of the delta. */
+        if (!mu_revision_has_content(state, revision) ||
+            mu_delta_apply(steps[i % 2], xml, revision->delta, MU_CONFIG_SIZE_MAX, &xml) < 0 ||
+            xml.size > budget) {
+            return;
+        }
+        if (!may_define_any(steps[i % 2], xml, lookups, count)) {
+            continue;
+        }
+        budget -= xml.size;
+        config = mu_earlier_parse(arena, xml);
+        for (size_t k = 0; config && k < count; k++) {
+            if (!lookups[k].config &&
+                mu_config_find_resource(config, lookups[k].id) != MU_CONFIG_NONE) {
+                lookups[k].config = config;
+                lookups[k].was_applied = strcmp(revision->author.program, MU_REVISION_KEPT) != 0;
+            }
+        }
+    }
 }

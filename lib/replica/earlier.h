@@ -31,4 +31,14 @@ const struct mu_snapshot_earlier *
 mu_earlier_list(struct mu_arena *arena, const struct mu_state *state,
                 uint32_t *ret_count);
 
+struct mu_earlier_lookup {
+    const char *id;                 /* The resource to find. */
+    const struct mu_config *config; /* The last earlier configuration that had it, or null. */
+    bool was_applied;               /* That configuration was in force, not kept from a conflict. */
+};
+
+/* Completes 'lookups' on 'arena', as far as the log and MU_EARLIER_SIZE_MAX allow. */
+void mu_earlier_find_last(struct mu_arena *arena, const struct mu_state *state,
+                          struct mu_earlier_lookup *lookups, size_t count);
+
 #endif /* MU_REPLICA_EARLIER_H */

@@ -44,6 +44,8 @@ enum {
     /* A removed or blocked connection starts until its node is empty, and the halves of a split
      * pause before they take a connection back. */
     MU_FEATURE_RECONNECT = 9,
+    /* A remote node that was removed is known to be empty when it is added again. */
+    MU_FEATURE_RETURNING_REMOTE = 10,
     /* The state records that a remote node has shut down cleanly. */
     MU_FEATURE_REMOTE_SHUTDOWN = 9,
     /* All nodes record displaced promoted roles, and demoted instances that must stop. */
