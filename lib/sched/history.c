@@ -765,6 +765,18 @@ was_recovered_before_demote(const struct mu_history *history)
                       mu_action_verb_of(one->op.name) == MU_VERB_PROMOTE);
 }
 
+/* A migrate_to also replaces that start. Pacemaker would not plan during the migrate_from. */
+static bool
+was_recovered_before_migration(const struct mu_history *history)
+{
+    const struct mu_status *status = history->sched->status;
+
+    return history->answer == MU_ANSWER_RESTART &&
+           MU_ANY(one, status->flights, status->flights_count,
+                  one->op.resource && strcmp(one->op.resource, history->known->id) == 0 &&
+                      mu_action_verb_of(one->op.name) == MU_VERB_MIGRATE_FROM);
+}
+
 static void
 op_done(struct mu_history *history, int32_t rc)
 {
@@ -805,6 +817,7 @@ op_done(struct mu_history *history, int32_t rc)
         is_clear = true;
     } else if (op->task == MU_OP_TASK_MIGRATE_TO) {
         migrate_read_to_done(history);
+        is_clear = was_recovered_before_migration(history);
     } else if (resource->role < MU_ROLE_STARTED) {
         mu_history_set_active(resource);
     }
