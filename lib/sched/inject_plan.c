@@ -380,15 +380,26 @@ node_action_apply(struct simulation *simulation, const struct mu_action *action)
     }
 }
 
+/* Returns the node whose connection is the resource of 'action', or MU_PLAN_NONE. */
+static uint32_t
+connection_find_node(const struct simulation *simulation, const struct mu_action *action)
+{
+    uint32_t remote;
+
+    if (action->primitive == MU_PLAN_NONE) {
+        return mu_text_equal_or_null(action->agent.type, "remote")
+                   ? mu_status_find_node(simulation->status, action->op.resource)
+                   : MU_PLAN_NONE;
+    }
+    remote = simulation->snapshot->config->resources[action->primitive].remote_node;
+    return remote == MU_CONFIG_NONE ? MU_PLAN_NONE : simulation->by_config[remote];
+}
+
 /* A connection that has started or stopped takes its node with it. */
 static void
 connection_action_apply(struct simulation *simulation, const struct mu_action *action)
 {
-    const struct mu_config *config = simulation->snapshot->config;
-    uint32_t remote = action->primitive == MU_PLAN_NONE
-                          ? MU_CONFIG_NONE
-                          : config->resources[action->primitive].remote_node;
-    uint32_t index = remote == MU_CONFIG_NONE ? MU_PLAN_NONE : simulation->by_config[remote];
+    uint32_t index = connection_find_node(simulation, action);
     struct mu_status_node *node = index == MU_PLAN_NONE ? NULL : &simulation->status->nodes[index];
     bool is_live = node && node->remote_state != MU_REMOTE_STATE_UNSET;
 
