@@ -15,6 +15,7 @@
 #include "daemon/api/api_private.h"
 #include "model/cib_status.h"
 #include "replica/state_dump.h"
+#include "review/caveat.h"
 #include "sched/sched.h"
 
 #define SETTLE_US ((int64_t)60 * 1000000)
@@ -363,6 +364,110 @@ START_TEST(configurations)
 }
 END_TEST
 
+static void
+configure(struct mu_span xml)
+{
+    mu_sim_client_configure(sim, ASKED, xml);
+    mu_sim_run_until(sim, sim->world.now_us + SETTLE_US);
+    ck_assert_msg(!sim->is_failed, "%s", sim->failure);
+}
+
+/* Checks that the preview of 'xml' has one warning, which contains 'part'; with null, none. */
+static void
+check_warning(struct mu_span xml, const char *part)
+{
+    struct picture *picture = picture_take();
+    const struct mu_request request = {.type = MU_REQUEST_CONFIG, .xml = xml};
+    const struct mu_review_outcome *outcome = mu_outcome_apply(
+        &picture->state, &request, picture->coordinator, mu_sim_node_wall_ms(sim, ASKED), &arena);
+    mu_caveats warnings;
+
+    ck_assert_msg(outcome->error == 0, "%s", outcome->answer);
+    warnings = mu_caveat_list_warnings(outcome);
+    ck_assert_uint_eq(warnings.count, part != NULL);
+    ck_assert_msg(!part || strstr(warnings.items[0], part), "%s", warnings.items[0]);
+    picture_drop(picture);
+}
+
+/* Returns 'xml' with an attribute in the primitive whose agent is 'type'. */
+static struct mu_span
+add_attribute(struct mu_span xml, const char *type, const char *set, const char *name,
+              const char *value)
+{
+    const char *head = mu_text_make(&arena, "type=\"%s\">", type);
+
+    return replace(
+        xml, head,
+        mu_text_make(&arena, "%s<%s id=\"set\"><nvpair id=\"pair\" name=\"%s\" value=\"%s\"/></%s>",
+                     head, set, name, value, set));
+}
+
+START_TEST(possible_fencing_of_a_remote_node)
+{
+    const struct mu_span with = config_read("remote.xml");
+    const struct mu_span moved =
+        add_attribute(with, "remote", "instance_attributes", "server", "192.0.2.9");
+
+    sim->options.remotes_count = 1;
+    mu_sim_remote_init_calm(sim);
+    check_warning(with, "node \"r1\" would be fenced if it does not answer, and");
+    configure(with);
+    check_warning(with, NULL);
+    check_warning(moved, "node \"r1\" would be fenced if it does not answer with the changed");
+    configure(config_read("force-empty.xml"));
+    configure(config_read("five.xml"));
+    check_warning(with, "remote node \"r1\" was removed");
+    check_warning(moved, "node \"r1\" would be fenced if it does not answer, and");
+}
+END_TEST
+
+START_TEST(possible_fencing_after_maintenance)
+{
+    const struct mu_span managed = config_read("five.xml");
+
+    configure(replace(managed, "</cluster_property_set>",
+                      "<nvpair id=\"pause\" name=\"maintenance-mode\" value=\"true\"/>"
+                      "</cluster_property_set>"));
+    check_warning(managed, NULL);
+    mu_sim_node_push(sim, 2, &(struct mu_event){.type = MU_EVENT_SHUTDOWN});
+    mu_sim_run_until(sim, sim->world.now_us + SETTLE_US);
+    check_warning(managed, "node \"n2\" would be fenced unless its daemon returns");
+}
+END_TEST
+
+START_TEST(older_file_with_a_released_resource)
+{
+    const struct mu_span with = config_read("remote-removed.xml");
+    const struct mu_span unmanaged =
+        add_attribute(with, "Work", "meta_attributes", "maintenance", "true");
+
+    configure(with);
+    configure(config_read("force-empty.xml"));
+    check_warning(with, NULL);
+    configure(unmanaged);
+    configure(config_read("force-empty.xml"));
+    check_warning(with, "\"s0\" was removed while it was unmanaged");
+    check_warning(unmanaged, NULL);
+}
+END_TEST
+
+START_TEST(older_file_with_postgresql)
+{
+    const struct mu_span bare =
+        replace(replace(config_read("remote-removed.xml"), "\"sim\" type=\"Work\"",
+                        "\"muster\" type=\"postgresql\""),
+                "<constraints>",
+                "<constraints><rsc_location id=\"at\" rsc=\"s0\" node=\"n2\" score=\"9\"/>");
+    const struct mu_span with =
+        add_attribute(bare, "postgresql", "instance_attributes", "hosts", "n1=a n2=b");
+
+    check_warning(with, "runs outside the cluster");
+    configure(with);
+    check_warning(replace(with, "n1=a ", ""), NULL);
+    check_warning(replace(with, " n2=b", ""), "would lose node \"n2\"");
+}
+END_TEST
+
 /* The runs that have started on the picture begin where it says. */
 static void
 check_runs(const struct mu_jobs *foretold)
@@ -486,6 +591,10 @@ main(void)
     tcase_add_test(tcase, fencing_and_its_confirmation);
     tcase_add_test(tcase, what_is_refused);
     tcase_add_test(tcase, configurations);
+    tcase_add_test(tcase, possible_fencing_of_a_remote_node);
+    tcase_add_test(tcase, possible_fencing_after_maintenance);
+    tcase_add_test(tcase, older_file_with_a_released_resource);
+    tcase_add_test(tcase, older_file_with_postgresql);
     tcase_add_test(tcase, score_that_goes_with_the_role);
     tcase_add_test(tcase, jobs);
     tcase_add_test(tcase, bound_jobs_stop_before_their_resource);

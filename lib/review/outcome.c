@@ -179,6 +179,7 @@ mu_outcome_apply(struct mu_state *state, const struct mu_request *request, uint3
     struct mu_review_outcome *outcome = mu_arena_new(arena, struct mu_review_outcome, 1);
 
     outcome->arena = arena;
+    outcome->state = state;
     outcome->before = mu_state_make_snapshot(state, coordinator, wall_ms, arena);
     /* A new configuration resets its arena, but 'before' still needs the old configuration. */
     state->config_arena = mu_arena_new_child(arena, state->config_arena->size_max);

@@ -7,7 +7,7 @@
  * Plans are made on demand, and at most once. They include what is due without the request.
  *
  * Invariant: if no fault and no other change intervenes, the cluster causes exactly the listed
- * disruptions (checked by cts/sim/check_preview.c). */
+ * disruptions, within the limits of caveat.h (checked by cts/sim/check_preview.c). */
 
 #include "base/vec.h"
 #include "replica/request.h"
@@ -37,6 +37,8 @@ typedef MU_VEC(struct mu_disruption) mu_disruptions;
 /* Without a state, as for a file, a caller can set 'arena', 'before', 'after' and 'xml' itself. */
 struct mu_review_outcome {
     struct mu_arena *arena;
+    const struct mu_state *state;      /* With the request applied; or null. */
+    const char *obstacle;              /* Why a caller has no state of a live cluster; or null. */
     int error;                         /* The cluster's refusal as a negative errno, or 0. */
     const char *answer;                /* The cluster's answer, or the reason of its refusal. */
     const struct mu_snapshot *before;  /* Null if the cluster had no configuration. */

@@ -13,6 +13,7 @@
 #include "replica/apply.h"
 #include "replica/earlier.h"
 #include "replica/state_dump.h"
+#include "review/outcome.h"
 #include "tools/common/cli/tool_past.h"
 #include "tools/common/client/client.h"
 #include "tools/common/config/cib_edit.h"
@@ -227,30 +228,41 @@ mu_snapshot_try(struct mu_tool *tool, int64_t timeout_ms,
                                         mu_tool_now_ms(), &tool->arena);
 }
 
-/* Null when there is no state to try it on, or the cluster would refuse it. */
-static const struct mu_snapshot *
-configured(struct mu_tool *tool, const struct mu_doc *cib)
+/* Returns null if the change cannot be applied to the cluster's state; '*ret_obstacle' is then the
+ * reason, except for a file. */
+static struct mu_review_outcome *
+configured(struct mu_tool *tool, const struct mu_doc *cib, const char **ret_obstacle)
 {
     const struct mu_doc_element *configuration =
         mu_doc_first_named(mu_doc_root(cib), "configuration");
     struct mu_request request = {.type = MU_REQUEST_CONFIG};
+    struct mu_review_outcome *outcome;
     struct mu_text_buffer text;
     struct mu_state *state;
-    const char *refusal;
     uint32_t coordinator;
+    int r;
 
-    if (tool->file || !configuration ||
-        picture_read(tool, TIMEOUT_MS, &state, &coordinator) < 0) {
+    *ret_obstacle = NULL;
+    if (tool->file || !configuration) {
+        return NULL;
+    }
+    r = picture_read(tool, TIMEOUT_MS, &state, &coordinator);
+    if (r < 0) {
+        *ret_obstacle = r == -EPROTO ? "musterd and this program have different versions"
+                                     : "musterd did not return the full state, which it withholds "
+                                       "from restricted roles and from remote nodes";
         return NULL;
     }
     mu_text_buffer_init(&text, &tool->arena);
     mu_doc_write_pretty(configuration, 1, &text);
     request.xml = mu_tool_span(text.data, text.length);
-    return mu_state_dump_change(state, &request, mu_tool_now_ms(), &tool->arena,
-                                &refusal) < 0
-               ? NULL
-               : mu_state_make_snapshot(state, coordinator, mu_tool_now_ms(),
-                                        &tool->arena);
+    outcome = mu_outcome_apply(state, &request, coordinator, mu_tool_now_ms(), &tool->arena);
+    if (!outcome->after) {
+        *ret_obstacle = outcome->answer;
+        return NULL;
+    }
+    outcome->after = mu_load_preview_add_attributes(outcome->after, cib, &tool->arena);
+    return outcome;
 }
 
 const char *
@@ -273,16 +285,17 @@ mu_snapshot_find_refusal(struct mu_tool *tool, struct mu_span configuration)
 }
 
 int
-mu_snapshot_foretell(struct mu_tool *tool, const struct mu_doc *cib,
-                     struct mu_snapshot **ret_snapshot)
+mu_snapshot_get_outcome(struct mu_tool *tool, const struct mu_doc *cib,
+                        struct mu_review_outcome *ret_outcome)
 {
-    const struct mu_snapshot *snapshot = configured(tool, cib);
+    const char *obstacle;
+    const struct mu_review_outcome *exact = configured(tool, cib, &obstacle);
+    struct mu_snapshot *snapshot;
     struct mu_text_buffer text;
     struct mu_errbuf err = {0};
 
-    if (snapshot) {
-        snapshot = mu_load_preview_add_attributes(snapshot, cib, &tool->arena);
-        *ret_snapshot = mu_arena_copy(&tool->arena, snapshot, sizeof(*snapshot));
+    if (exact) {
+        *ret_outcome = *exact;
         return MU_TOOL_OK;
     }
     if (mu_snapshot_require_status(tool)) {
@@ -298,10 +311,27 @@ mu_snapshot_foretell(struct mu_tool *tool, const struct mu_doc *cib,
     } else {
         mu_doc_write_line(mu_doc_root(cib), &text);
     }
-    return mu_read_cib(&tool->arena, mu_tool_span(text.data, text.length), mu_tool_now_ms(),
-                       MU_CONFIG_STRICT, ret_snapshot, &err)
-               ? mu_tool_fail_errbuf(tool, "refused", &err)
-               : MU_TOOL_OK;
+    *ret_outcome = (struct mu_review_outcome){
+        .arena = &tool->arena, .xml = mu_tool_span(text.data, text.length), .obstacle = obstacle};
+    if (mu_read_cib(&tool->arena, ret_outcome->xml, mu_tool_now_ms(), MU_CONFIG_STRICT, &snapshot,
+                    &err)) {
+        return mu_tool_fail_errbuf(tool, "refused", &err);
+    }
+    ret_outcome->after = snapshot;
+    return MU_TOOL_OK;
+}
+
+int
+mu_snapshot_foretell(struct mu_tool *tool, const struct mu_doc *cib,
+                     struct mu_snapshot **ret_snapshot)
+{
+    struct mu_review_outcome outcome = {0};
+    int code = mu_snapshot_get_outcome(tool, cib, &outcome);
+
+    if (!code) {
+        *ret_snapshot = mu_arena_copy(&tool->arena, outcome.after, sizeof(*outcome.after));
+    }
+    return code;
 }
 
 int

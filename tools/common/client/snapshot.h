@@ -14,6 +14,7 @@
 
 struct mu_doc;
 struct mu_plan;
+struct mu_review_outcome;
 struct mu_state;
 
 /* Warns that the state of nodes and resources is unknown, if ACLs hide the status of the
@@ -57,6 +58,10 @@ MU_NODISCARD int mu_snapshot_plan(struct mu_tool *tool,
  * exit code. */
 MU_NODISCARD int mu_snapshot_foretell(struct mu_tool *tool, const struct mu_doc *cib,
                                       struct mu_snapshot **ret_snapshot);
+
+/* As mu_snapshot_foretell(), but gets the whole outcome, of which that snapshot is 'after'. */
+MU_NODISCARD int mu_snapshot_get_outcome(struct mu_tool *tool, const struct mu_doc *cib,
+                                         struct mu_review_outcome *ret_outcome);
 
 /* Returns why the membership of the cluster, such as a lack of quorum, would refuse the
  * new <configuration>. Returns null unless that is certain. */

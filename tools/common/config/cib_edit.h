@@ -46,9 +46,6 @@ struct mu_cib_edit {
     enum mu_change_source source; /* By default, it follows from the program. */
     const char *revision; /* That a commit to the cluster has made, or null. */
     struct mu_doc *facts; /* What cib_facts.h added to 'doc', or null. */
-    /* For a preview: the cluster returns to this configuration by itself once the plan
-     * has run. Null if the change lasts. */
-    const struct mu_config *reverts_to;
 
     /* Only for Pacemaker's commands on a file, see cib_file.h. */
     struct mu_doc *stored; /* What the file holds. */

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/index.h"
 #include "base/steps.h"
 #include "base/vec.h"
@@ -14,6 +15,7 @@
 #include "model/cib_request.h"
 #include "model/names.h"
 #include "model/override.h"
+#include "review/caveat.h"
 #include "show/stateless.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/config/read_cib.h"
@@ -31,7 +33,6 @@
 #include "tools/common/preview/pending_preview.h"
 #include "tools/common/preview/plan_names.h"
 #include "whatif/downtime.h"
-#include "whatif/inject.h"
 #include "whatif/oscillation.h"
 
 enum { HEAD_SIZE = 256 };
@@ -554,36 +555,6 @@ mu_preview_plan(const struct mu_tool *tool, const struct mu_snapshot *snapshot,
     add_folded(tool, snapshot, &own, text);
 }
 
-/* Tells whether the plan connects a remote node. A retry is not expected to succeed. */
-static bool
-is_connecting(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-              const struct mu_plan *plan)
-{
-    const struct mu_config *config = snapshot->config;
-    bool *is_started = mu_arena_new(arena, bool, config->resources_count + 1);
-
-    for (uint32_t i = 0; i < plan->actions_count; i++) {
-        const struct mu_action *one = &plan->actions[i];
-
-        if (one->kind == MU_ACTION_RESOURCE && one->task == MU_TASK_START &&
-            one->primitive != MU_PLAN_NONE) {
-            is_started[one->primitive] = true;
-        }
-    }
-    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
-        const struct mu_status_node *node = &snapshot->status->nodes[i];
-        const struct mu_config_node *entry =
-            node->config_node == MU_CONFIG_NONE ? NULL : &config->nodes[node->config_node];
-
-        if (entry && entry->remote_kind == MU_REMOTE_KIND_REMOTE &&
-            entry->connection != MU_CONFIG_NONE && is_started[entry->connection] &&
-            node->remote_state != MU_REMOTE_STATE_ONLINE && !node->avoid) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Tells whether the plan clears a failure. Only the next plan can start what it has blocked. */
 static bool
 is_clearing(const struct mu_plan *plan)
@@ -641,50 +612,56 @@ downtimes_json(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     return services;
 }
 
-/* Returns the index of the item that brings back what 'down' ends, or the count. */
-static uint32_t
-find_return(const struct mu_downtimes *later, const struct mu_downtime *down)
-{
-    uint32_t i = down->kind == MU_DOWNTIME_ENDS ? 0 : later->count;
+/* The downtime of a service over several plans. */
+struct joined_downtime {
+    struct mu_downtime downtime;
+    const struct mu_plan *plan; /* That its 'unmeasured' refers to. */
+};
 
-    while (i < later->count && (later->items[i].kind != MU_DOWNTIME_BEGINS ||
-                                later->items[i].is_promotion != down->is_promotion ||
-                                strcmp(later->items[i].service, down->service) != 0)) {
-        i++;
-    }
-    return i;
-}
-
-/* Returns the effect of two plans, of which the second starts when the first is complete. */
+/* Returns the effect of plans of which each starts when the previous one is complete. */
 static json_t *
-downtimes_join_json(struct mu_arena *arena, const struct mu_snapshot *const snapshots[2],
-                    const struct mu_plan *const plans[2])
+downtimes_join_json(struct mu_arena *arena, const struct mu_plan_chain *chain)
 {
-    const struct mu_downtimes *first = mu_downtime_estimate(arena, snapshots[0], plans[0]);
-    const struct mu_downtimes *second = mu_downtime_estimate(arena, snapshots[1], plans[1]);
-    bool *is_joined = mu_arena_new(arena, bool, second->count + 1);
+    MU_VEC(struct joined_downtime) all = {0};
+    struct joined_downtime elapsed = {.downtime.unmeasured = MU_PLAN_NONE};
     json_t *services = json_array();
 
-    for (uint32_t i = 0; i < first->count; i++) {
-        struct mu_downtime one = first->items[i];
-        uint32_t at = find_return(second, &one);
-        bool is_second = at < second->count && second->items[at].unmeasured != MU_PLAN_NONE;
+    for (const struct mu_plan_step *step = chain->steps; step < chain->steps + chain->count; step++) {
+        const struct mu_downtimes *own = mu_downtime_estimate(arena, step->snapshot, step->plan);
+        size_t earlier_count = all.count;
 
-        if (at < second->count) {
-            is_joined[at] = true;
-            one.kind = MU_DOWNTIME_PAUSES;
-            one.to = second->items[at].to;
-            one.end_ms = first->whole_ms + second->items[at].end_ms;
-            one.unmeasured = is_second ? second->items[at].unmeasured : first->unmeasured;
+        for (uint32_t i = 0; i < own->count; i++) {
+            struct joined_downtime one = {own->items[i], step->plan};
+            struct mu_downtime *now = &one.downtime;
+            struct joined_downtime *down = MU_FIND(
+                old, all.items, earlier_count,
+                now->kind == MU_DOWNTIME_BEGINS && old->downtime.kind == MU_DOWNTIME_ENDS &&
+                    old->downtime.is_promotion == now->is_promotion &&
+                    strcmp(old->downtime.service, now->service) == 0);
+
+            if (!down) {
+                *mu_vec_add(arena, &all) = one;
+                continue;
+            }
+            now->kind = MU_DOWNTIME_PAUSES;
+            now->from = down->downtime.from;
+            now->begin_ms = down->downtime.begin_ms;
+            now->end_ms += elapsed.downtime.end_ms;
+            if (now->unmeasured == MU_PLAN_NONE && elapsed.plan) {
+                now->unmeasured = elapsed.downtime.unmeasured;
+                one.plan = elapsed.plan;
+            }
+            *down = one;
         }
-        (void)json_array_append_new(services,
-                                    downtime_json(arena, snapshots[0], plans[is_second], &one));
+        elapsed.downtime.end_ms += own->whole_ms;
+        if (own->unmeasured != MU_PLAN_NONE) {
+            elapsed.downtime.unmeasured = own->unmeasured;
+            elapsed.plan = step->plan;
+        }
     }
-    for (uint32_t i = 0; i < second->count; i++) {
-        if (!is_joined[i]) {
-            (void)json_array_append_new(
-                services, downtime_json(arena, snapshots[1], plans[1], &second->items[i]));
-        }
+    for (size_t i = 0; i < all.count; i++) {
+        (void)json_array_append_new(services, downtime_json(arena, chain->steps[0].snapshot,
+                                                            all.items[i].plan, &all.items[i].downtime));
     }
     return services;
 }
@@ -702,65 +679,114 @@ is_switching(const struct mu_plan *plan)
     return false;
 }
 
-/* Adds 'plan', and the plan that follows when the cluster reverts the change, has cleared
- * failures, has switched over or has connected remote nodes, to 'answer' or else to 'text'. */
-static void
-add_plans(const struct mu_cib_edit *edit, const struct mu_snapshot *snapshot,
-          const struct mu_plan *plan, json_t *answer, struct mu_text_buffer *text)
+/* Returns how the heading of 'step', which is not the first, begins. */
+static const char *
+describe_transition(const struct mu_plan_step *step)
 {
-    struct mu_arena *arena = &edit->tool->arena;
-    struct mu_snapshot *later = NULL;
-    const struct mu_plan *next = NULL;
-    const char *move = edit->reverts_to ? NULL : mu_load_preview_describe_move(edit->tool, snapshot);
+    const struct mu_plan_step *previous = step - 1;
+
+    if (step->is_reverted) {
+        return "after that, the change is reverted, and ";
+    }
+    if (is_clearing(previous->plan)) {
+        return "with the failures cleared, ";
+    }
+    return MU_ANY(action, previous->expected->actions, previous->expected->actions_count,
+                  mu_plan_chain_find_connected(previous->snapshot, action))
+               ? "with the remote nodes connected, "
+               : "after that, ";
+}
+
+static void
+write_chain(const struct mu_tool *tool, const struct mu_plan_chain *chain, const char *move,
+            struct mu_text_buffer *text)
+{
+    const struct mu_plan_step *first = chain->steps;
+    const struct mu_plan_step *last = &chain->steps[chain->count - 1];
     struct mu_text_buffer own;
 
-    mu_text_buffer_init(&own, arena);
-    if (edit->reverts_to ||
-        (!move && (is_clearing(plan) || is_switching(plan) || is_connecting(arena, snapshot, plan)))) {
-        later = mu_inject_plan(arena, snapshot, plan);
-        later->config = edit->reverts_to ? edit->reverts_to : later->config;
-        next = mu_annotate_plan(arena, later, MU_SCHED_AHEAD);
-        next = edit->reverts_to || has_news(edit->tool, next) ? next : NULL;
-    }
-    if (answer) {
-        (void)json_object_set_new(answer, "plan", mu_preview_plan_json(arena, snapshot, plan));
-        if (move) {
-            (void)json_object_set_new(answer, "balance", json_string(move));
-        }
-        if (next) {
-            (void)json_object_set_new(answer, "next_plan",
-                                      mu_preview_plan_json(arena, later, next));
-            (void)json_object_set_new(
-                answer, "services",
-                downtimes_join_json(arena, (const struct mu_snapshot *[]){snapshot, later},
-                                    (const struct mu_plan *[]){plan, next}));
-            (void)json_object_set_new(answer, "reverts", json_boolean(edit->reverts_to));
-        }
-    } else if (next) {
-        write_actions(edit->tool, snapshot, plan, "", &own);
-        if (!edit->reverts_to && !is_switching(plan)) {
-            write_downtimes(snapshot, plan, &own);
-        }
-        write_actions(edit->tool, later, next,
-                      edit->reverts_to    ? "after that, the change is reverted, and "
-                      : is_clearing(plan) ? "with the failures cleared, "
-                      : is_switching(plan) ? "after that, "
-                                          : "with the remote nodes connected, ",
-                      &own);
-        if (is_switching(next)) {
-            later = mu_inject_plan(arena, later, next);
-            next = mu_annotate_plan(arena, later, MU_SCHED_AHEAD);
-            write_actions(edit->tool, later, next, "finally, ", &own);
-        }
-        write_outcome(later, next, &own);
-        add_folded(edit->tool, snapshot, &own, text);
-    } else if (move) {
+    mu_text_buffer_init(&own, text->arena);
+    if (move) {
         mu_text_buffer_add(text, "%s\n", move);
-        write_actions(edit->tool, snapshot, plan, "apart from that, ", &own);
-        write_outcome(snapshot, plan, &own);
-        add_folded(edit->tool, snapshot, &own, text);
-    } else {
-        mu_preview_plan(edit->tool, snapshot, plan, text);
+    }
+    write_actions(tool, first->snapshot, first->plan, move ? "apart from that, " : "", &own);
+    if (!move && (first == last || (!first[1].is_reverted && !is_switching(first->plan)))) {
+        write_downtimes(first->snapshot, first->plan, &own);
+    }
+    for (const struct mu_plan_step *step = first + 1; step <= last; step++) {
+        write_actions(tool, step->snapshot, step->plan, describe_transition(step), &own);
+    }
+    write_outcome(last->snapshot, last->plan, &own);
+    add_folded(tool, first->snapshot, &own, text);
+}
+
+static void
+add_chain_json(struct mu_arena *arena, const struct mu_plan_chain *chain, json_t *answer)
+{
+    json_auto_t *later = json_array();
+
+    for (uint32_t i = 0; i < chain->count; i++) {
+        json_t *plan = mu_preview_plan_json(arena, chain->steps[i].snapshot, chain->steps[i].plan);
+
+        if (i < 2) {
+            (void)json_object_set_new(answer, i == 0 ? "plan" : "next_plan", plan);
+        } else {
+            (void)json_array_append_new(later, plan);
+            (void)json_object_set(answer, "later_plans", later);
+        }
+    }
+    if (chain->count > 1) {
+        bool is_reverted = MU_ANY(step, chain->steps, chain->count, step->is_reverted);
+
+        (void)json_object_set_new(answer, "services", downtimes_join_json(arena, chain));
+        (void)json_object_set_new(answer, "reverts", json_boolean(is_reverted));
+    }
+}
+
+static json_t *
+disruptions_json(struct mu_review_outcome *outcome)
+{
+    const mu_disruptions list = mu_outcome_list_disruptions(outcome);
+    json_t *all = json_array();
+
+    for (size_t i = 0; i < list.count; i++) {
+        (void)json_array_append_new(
+            all, json_pack("{s:s, s:s, s:s?}", "kind", mu_outcome_disruption_name(list.items[i].kind),
+                           "node", list.items[i].node, "resource", list.items[i].resource));
+    }
+    return all;
+}
+
+void
+mu_preview_add_outcome(const struct mu_tool *tool, struct mu_review_outcome *outcome,
+                       const char *move, json_t *answer, struct mu_text_buffer *text)
+{
+    struct mu_plan_chain chain = *mu_outcome_get_chain(outcome);
+    const mu_caveats warnings = mu_caveat_list_warnings(outcome);
+    const mu_caveats limits = mu_caveat_list_limits(outcome);
+
+    MU_KEEP_IF(step, chain.steps, chain.count, step == chain.steps || has_news(tool, step->plan));
+    if (!answer) {
+        write_chain(tool, &chain, move, text);
+        for (size_t i = 0; i < warnings.count; i++) {
+            mu_text_buffer_add(text, "warning: %s\n", warnings.items[i]);
+        }
+        for (size_t i = 0; i < limits.count; i++) {
+            mu_text_buffer_add(text, "note: %s\n", limits.items[i]);
+        }
+        return;
+    }
+    add_chain_json(text->arena, &chain, answer);
+    (void)json_object_set_new(answer, "disruptions", disruptions_json(outcome));
+    if (move) {
+        (void)json_object_set_new(answer, "balance", json_string(move));
+    }
+    for (size_t i = 0; i < warnings.count; i++) {
+        (void)json_array_append_new(json_object_get(json_object_get(answer, "plan"), "warnings"),
+                                    json_string(warnings.items[i]));
+    }
+    if (limits.count > 0) {
+        (void)json_object_set_new(answer, "limits", mu_field_build_strings(limits.items, limits.count));
     }
 }
 
@@ -830,6 +856,8 @@ mu_preview_show_assuming(const struct mu_cib_edit *edit, struct mu_snapshot *sna
 {
     struct mu_tool *tool = edit->tool;
     struct mu_span before = mu_cib_edit_before(edit);
+    struct mu_review_outcome outcome = {
+        .arena = &tool->arena, .after = snapshot, .xml = mu_cib_edit_after(edit)};
     struct mu_text_buffer text;
     const struct mu_plan *plan;
     json_t *answer = NULL;
@@ -837,9 +865,9 @@ mu_preview_show_assuming(const struct mu_cib_edit *edit, struct mu_snapshot *sna
     int code;
 
     mu_text_buffer_init(&text, &tool->arena);
-    code = mu_preview_diff(tool, before, mu_cib_edit_after(edit), &text);
+    code = mu_preview_diff(tool, before, outcome.xml, &text);
     if (!code && !snapshot && edit->has_status && !tool->is_status_hidden) {
-        code = mu_snapshot_foretell(tool, edit->doc, &snapshot);
+        code = mu_snapshot_get_outcome(tool, edit->doc, &outcome);
     }
     if (code) {
         return code;
@@ -862,14 +890,16 @@ mu_preview_show_assuming(const struct mu_cib_edit *edit, struct mu_snapshot *sna
         const char *difference = text.data ? mu_arena_strdup(&tool->arena, text.data) : NULL;
 
         mu_cib_edit_warn_partial(tool);
-        plan = mu_snapshot_plan_change(tool, snapshot, before);
+        outcome.after = snapshot = mu_arena_copy(&tool->arena, outcome.after, sizeof(*snapshot));
+        outcome.plan = plan = mu_snapshot_plan_change(tool, snapshot, before);
         alarm = mu_audit_run_alarm(tool, before, snapshot);
         if (is_emptying(snapshot, plan)) {
             mu_tool_warn(tool, "no node would be left to run resources, because all are in "
                                "standby or offline; bring another node online first");
         }
         warn_stranded(tool, snapshot, plan);
-        add_plans(edit, snapshot, plan, answer, &text);
+        mu_preview_add_outcome(tool, &outcome, mu_load_preview_describe_move(tool, snapshot), answer,
+                               &text);
         add_pending(
             (struct mu_pending_preview){.after = snapshot, .plan = plan, .difference = difference},
             before, answer, &text);

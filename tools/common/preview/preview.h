@@ -14,6 +14,8 @@
 #include "sched/plan.h"
 #include "tools/common/config/cib_edit.h"
 
+struct mu_review_outcome;
+
 /* Shows what 'edit' changes and, where the status is known, the plan that would
  * follow. Returns an exit code. */
 MU_NODISCARD int mu_preview_show(const struct mu_cib_edit *edit);
@@ -53,5 +55,10 @@ void mu_preview_plan(const struct mu_tool *tool,
 json_t *mu_preview_plan_json(struct mu_arena *arena,
                              const struct mu_snapshot *snapshot,
                              const struct mu_plan *plan);
+
+/* Adds all plans and caveats of 'outcome', whose plan has reasons, to 'answer' or else to 'text'.
+ * 'move' describes the next move of load balancing, or is null. */
+void mu_preview_add_outcome(const struct mu_tool *tool, struct mu_review_outcome *outcome,
+                            const char *move, json_t *answer, struct mu_text_buffer *text);
 
 #endif /* MU_TOOLS_COMMON_PREVIEW_H */

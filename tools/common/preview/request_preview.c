@@ -9,6 +9,7 @@
 #include "model/failcount.h"
 #include "model/failure_mark.h"
 #include "replica/state_dump.h"
+#include "review/outcome.h"
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
@@ -144,122 +145,37 @@ tell(const struct mu_status *before, const struct mu_status *after,
     tell_tickets(before, after, text);
 }
 
-/* Whether the newest operation has succeeded, so that the history tells the state. */
-static bool
-is_state_known(const struct mu_status_resource *resource)
-{
-    int32_t failure = newest_failure(resource);
-
-    for (uint32_t i = 0; i < resource->ops_count; i++) {
-        if (!resource->ops[i].is_failure && resource->ops[i].call_id > failure) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static struct mu_status_resource
-without_failures(struct mu_arena *arena, struct mu_status_resource resource)
-{
-    struct mu_status_op *ops = mu_arena_new(arena, struct mu_status_op, resource.ops_count);
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < resource.ops_count; i++) {
-        if (!resource.ops[i].is_failure) {
-            ops[count++] = resource.ops[i];
-        }
-    }
-    resource.ops = ops;
-    resource.ops_count = count;
-    return resource;
-}
-
-/* Gives 'after' back the deleted histories that tell a state. Both are sorted by id. */
+/* No plan has the fencing of a node that is offline or in maintenance. */
 static void
-probe_node(struct mu_arena *arena, const struct mu_status_node *before,
-           struct mu_status_node *after)
+write_fencings(const struct mu_review_outcome *outcome, struct mu_text_buffer *text)
 {
-    struct mu_status_resource *all = mu_arena_new(
-        arena, struct mu_status_resource, before->resources_count + after->resources_count + 1);
-    uint32_t count = 0;
-    uint32_t at = 0;
+    const struct mu_status *status = outcome->applied->status;
 
-    for (uint32_t i = 0; i < before->resources_count; i++) {
-        const struct mu_status_resource *was = &before->resources[i];
+    for (uint32_t i = 0; i < status->flights_count; i++) {
+        const struct mu_status_flight *one = &status->flights[i];
 
-        if (at < after->resources_count && strcmp(after->resources[at].id, was->id) == 0) {
-            all[count++] = after->resources[at++];
-        } else if (is_state_known(was)) {
-            all[count++] = without_failures(arena, *was);
-        }
-    }
-    after->resources = all;
-    after->resources_count = count;
-}
-
-/* Returns 'after' as it is once the probes that follow a cleanup have found each resource
- * in its last known state. The scheduler alone would take all of them for stopped. */
-static const struct mu_snapshot *
-probed(struct mu_arena *arena, const struct mu_status *before,
-       const struct mu_snapshot *after)
-{
-    struct mu_snapshot *snapshot = mu_arena_copy(arena, after, sizeof(*after));
-    struct mu_status *status = mu_arena_copy(arena, after->status, sizeof(*status));
-    struct mu_status_node *nodes =
-        mu_arena_copy(arena, status->nodes, status->nodes_count * sizeof(*nodes));
-
-    for (uint32_t i = 0; i < status->nodes_count; i++) {
-        probe_node(arena, &before->nodes[i], &nodes[i]);
-    }
-    status->nodes = nodes;
-    snapshot->status = status;
-    return snapshot;
-}
-
-/* A request can release actions that were waiting. Returns 'after' without the operations
- * that began in that way, so that they are planned as effects of the request. A fencing is also
- * added to 'text': no plan has it for an offline node, or in maintenance. */
-static const struct mu_snapshot *
-without_new_flights(struct mu_arena *arena, const struct mu_status *before,
-                    const struct mu_snapshot *after, struct mu_text_buffer *text)
-{
-    struct mu_snapshot *snapshot = mu_arena_copy(arena, after, sizeof(*after));
-    struct mu_status *status = mu_arena_copy(arena, after->status, sizeof(*status));
-
-    status->flights = mu_arena_new(arena, struct mu_status_flight, status->flights_count + 1);
-    status->flights_count = 0;
-    for (uint32_t i = 0; i < after->status->flights_count; i++) {
-        const struct mu_status_flight *one = &after->status->flights[i];
-        bool is_kept = false;
-
-        for (uint32_t k = 0; k < before->flights_count && !is_kept; k++) {
-            is_kept = before->flights[k].op_id == one->op_id;
-        }
-        if (is_kept) {
-            status->flights[status->flights_count++] = *one;
-        } else if (!one->op.resource) {
+        if (!one->op.resource && mu_outcome_has_released(outcome, one)) {
             mu_text_buffer_add(text, "+ node %s: fencing (%s)\n", status->nodes[one->node].name,
                                one->op.name);
         }
     }
-    snapshot->status = status;
-    return snapshot;
 }
 
 static void
-show(struct mu_tool *tool, struct mu_pending_preview change, struct mu_text_buffer *text)
+show(struct mu_tool *tool, struct mu_review_outcome *outcome, bool is_cleanup,
+     struct mu_text_buffer *text)
 {
+    struct mu_pending_preview change = {
+        .before = outcome->before, .after = outcome->after, .is_cleanup = is_cleanup};
     json_t *answer = NULL;
 
-    change.plan = mu_annotate_plan(&tool->arena, change.after, MU_SCHED_AHEAD);
+    change.plan = outcome->plan = mu_annotate_plan(&tool->arena, change.after, MU_SCHED_AHEAD);
     if (tool->is_json) {
-        answer = json_pack("{s:s, s:s, s:o}", "difference", "", "state",
-                           text->data ? text->data : "", "plan",
-                           mu_preview_plan_json(&tool->arena, change.after, change.plan));
+        answer = json_pack("{s:s, s:s}", "difference", "", "state", text->data ? text->data : "");
     } else {
         mu_text_buffer_add(text, "%s", text->data ? "" : "nothing would change\n");
-        mu_preview_plan(tool, change.after, change.plan, text);
     }
+    mu_preview_add_outcome(tool, outcome, NULL, answer, text);
     if (mu_pending_preview_is_needed(change.plan)) {
         mu_pending_preview_add_warnings(&change, answer, text);
     }
@@ -300,8 +216,9 @@ int
 mu_request_preview_show(struct mu_tool *tool, const json_t *request)
 {
     struct mu_arena *arena = &tool->arena;
-    const struct mu_snapshot *before;
-    const struct mu_snapshot *after;
+    struct mu_review_outcome *outcome;
+    struct mu_request change = {0};
+    struct mu_errbuf err = {.text = ""};
     struct mu_state *state = NULL;
     struct mu_text_buffer text;
     const char *refusal = NULL;
@@ -321,16 +238,17 @@ mu_request_preview_show(struct mu_tool *tool, const json_t *request)
     if (code) {
         return code;
     }
-    before = mu_state_make_snapshot(state, coordinator, mu_tool_now_ms(), arena);
-    if (mu_request_preview_try(tool, request, state, &refusal) < 0) {
-        return mu_tool_fail(tool, "%s", refusal);
+    if (mu_request_read(request, NULL, &change, arena, &err) < 0) {
+        return mu_tool_fail(tool, "%s", err.text);
     }
-    after = mu_state_make_snapshot(state, coordinator, mu_tool_now_ms(), arena);
+    outcome = mu_outcome_apply(state, &change, coordinator, mu_tool_now_ms(), arena);
+    if (outcome->error) {
+        return mu_tool_fail(tool, "%s", outcome->answer);
+    }
     mu_text_buffer_init(&text, arena);
-    after = without_new_flights(arena, before->status, after, &text);
-    tell(before->status, after->status, &text);
+    write_fencings(outcome, &text);
+    tell(outcome->before->status, outcome->applied->status, &text);
     if (is_cleanup) {
-        after = probed(arena, before->status, after);
         if (text.data) {
             mu_diagnostic_annotate(tool, json_pack("{s:s}", "assumption", ASSUMPTION));
         }
@@ -338,8 +256,6 @@ mu_request_preview_show(struct mu_tool *tool, const json_t *request)
             mu_text_buffer_add(&text, "if " ASSUMPTION ", ");
         }
     }
-    show(tool,
-         (struct mu_pending_preview){.before = before, .after = after, .is_cleanup = is_cleanup},
-         &text);
+    show(tool, outcome, is_cleanup, &text);
     return MU_TOOL_OK;
 }

@@ -7,7 +7,7 @@
 
 #include "base/array.h"
 #include "base/vec.h"
-#include "sched/sched.h"
+#include "review/caveat.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
@@ -39,37 +39,26 @@ struct step {
     const char *reason;  /* Of a failure; empty when none. */
     int64_t ms;          /* How long it took; -1: not known. */
     bool is_foreseen;
+    bool is_follow_up; /* Of a later plan, which depends on what probes and agents report. */
 };
 
 struct report {
     MU_VEC(struct step) steps; /* In the order of the plan, then of time. */
     json_int_t last_note;      /* Of the journal before the change. */
     const char *alarm;         /* A loss of failure tolerance, or null. */
+    mu_caveats warnings;
     const char *revision;      /* That was made. */
     bool has_settled;
     bool is_complete; /* The journal still held everything. */
 };
 
-/* Notes what the plan for the new configuration holds. */
-static int
-foresee(struct apply *apply, const struct mu_cib_edit *edit,
-        struct report *report)
+static void
+steps_add(struct mu_tool *tool, const struct mu_plan_step *planned, bool is_follow_up,
+          struct report *report)
 {
-    struct mu_tool *tool = apply->tool;
-    struct mu_snapshot *snapshot;
-    const struct mu_plan *plan;
-    int code;
+    const struct mu_snapshot *snapshot = planned->snapshot;
+    const struct mu_plan *plan = planned->plan;
 
-    if (tool->is_status_hidden) {
-        mu_tool_warn(tool, MU_PREVIEW_UNKNOWN);
-        return MU_TOOL_OK;
-    }
-    code = mu_snapshot_foretell(tool, edit->doc, &snapshot);
-    if (code) {
-        return code;
-    }
-    report->alarm = mu_audit_run_alarm(tool, mu_cib_edit_before(edit), snapshot);
-    plan = mu_sched_plan(&tool->arena, snapshot, MU_SCHED_AHEAD);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
         struct step *step;
@@ -88,7 +77,34 @@ foresee(struct apply *apply, const struct mu_cib_edit *edit,
             .node = snapshot->status->nodes[action->node].name,
             .reason = "",
             .ms = -1,
-            .is_foreseen = true};
+            .is_foreseen = true,
+            .is_follow_up = is_follow_up};
+    }
+}
+
+/* Notes what the plans for the new configuration hold. */
+static int
+foresee(struct apply *apply, const struct mu_cib_edit *edit,
+        struct report *report)
+{
+    struct mu_tool *tool = apply->tool;
+    struct mu_review_outcome outcome;
+    const struct mu_plan_chain *chain;
+    int code;
+
+    if (tool->is_status_hidden) {
+        mu_tool_warn(tool, MU_PREVIEW_UNKNOWN);
+        return MU_TOOL_OK;
+    }
+    code = mu_snapshot_get_outcome(tool, edit->doc, &outcome);
+    if (code) {
+        return code;
+    }
+    report->alarm = mu_audit_run_alarm(tool, mu_cib_edit_before(edit), outcome.after);
+    report->warnings = mu_caveat_list_warnings(&outcome);
+    chain = mu_outcome_get_chain(&outcome);
+    for (uint32_t i = 0; i < chain->count; i++) {
+        steps_add(tool, &chain->steps[i], i > 0, report);
     }
     return MU_TOOL_OK;
 }
@@ -141,6 +157,9 @@ apply_once(struct apply *apply, struct mu_cib_edit *edit,
     /* After a concurrent change, as by an agent, the audit has compared unrelated states. */
     if (report->alarm && !edit->was_refused) {
         mu_tool_warn(tool, "%s", report->alarm);
+    }
+    for (size_t i = 0; edit->revision && i < report->warnings.count; i++) {
+        mu_tool_warn(tool, "%s", report->warnings.items[i]);
     }
     report->revision = edit->revision;
     return code;
@@ -284,7 +303,7 @@ tell(struct apply *apply, const struct report *report)
 
         is_good = is_good && (step->outcome
                                   ? strcmp(step->outcome, "done") == 0
-                                  : !report->is_complete);
+                                  : !report->is_complete || step->is_follow_up);
     }
     return is_good ? MU_TOOL_OK
                    : mu_tool_fail(tool,

@@ -115,7 +115,6 @@ change(struct mu_cib_edit *edit, void *context)
     if (code) {
         return code;
     }
-    edit->reverts_to = before.snapshot ? before.snapshot->config : NULL;
     return edit->tool->is_partial ? check_by_status(edit->tool, restart)
                                   : check_by_plan(edit, restart, &before);
 }

@@ -15,7 +15,7 @@ const NOTES_MAX = 5;
 
 const lengthOf = one => (one.end_ms ?? one.begin_ms) - one.begin_ms;
 const timeOf = one => `${one.measured ? "about" : "at most"} ${duration(lengthOf(one))}`;
-const plansOf = answer => [answer?.plan, answer?.next_plan].filter(Boolean);
+const plansOf = answer => [answer?.plan, answer?.next_plan, ...answer?.later_plans ?? []].filter(Boolean);
 
 const servicesOf = answer => [...answer?.services ?? answer?.plan?.services ?? []]
   .sort((a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind) || lengthOf(b) - lengthOf(a));
@@ -52,7 +52,9 @@ function verdictOf(answer, services, steps) {
   const blocker = pauses.find(one => one.waits_for_fencing)?.waits_for_fencing;
   const stops = ends.filter(one => !one.promotion);
   const doubt = answer.partial ? " The preview is incomplete: further resources might be affected." : "";
+  const atRisk = (answer.disruptions ?? []).filter(one => one.kind === "possible-fence");
   const losses = [
+    atRisk.length && `${count(atRisk.length, "node")} might be fenced.`,
     stops.length && `${count(stops.length, "resource")} will stop.`,
     stops.length < ends.length && `${count(ends.length - stops.length, "resource")} will have no promoted instance.`,
     blocker && `${count(pauses.length, "resource")} will be interrupted, possibly until ${blocker} is fenced.`,
@@ -80,6 +82,7 @@ function notesOf({answer, remarks}) {
                     ...remarks.filter(text => !diagnostics.some(one => text.includes(one.text)))];
   return Object.entries(colors).flatMap(([severity, color]) => [
     ...severity === "warning" ? new Set(warnings.filter(Boolean)) : [],
+    ...severity === "info" ? answer?.limits ?? [] : [],
     ...diagnostics.filter(one => one.severity === severity).map(one => one.text),
   ].map(text => [color, text]));
 }

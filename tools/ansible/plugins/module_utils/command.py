@@ -129,12 +129,13 @@ class MusterModule(AnsibleModule):
 def describe_preview(preview: dict[str, Any]) -> list[str]:
     lines = (preview.get("difference", "") + preview.get("state", "")).splitlines()
     lines += [step["text"] for step in preview.get("steps", [])]
-    last = preview.get("next_plan") or preview.get("plan")
-    for plan in (preview[name] for name in ("plan", "next_plan") if preview.get(name)):
+    plans = [preview[name] for name in ("plan", "next_plan") if preview.get(name)] + preview.get("later_plans", [])
+    for plan in plans:
         lines += [f"{one['node']}: {one['task']} {one['resource'] or ''} ({one['cause']})"
                   for one in plan["actions"] if not one["routine"]]
-        lines += [f"{one['resource']} would not run: {one['reason']}" for one in plan["stopped"] if plan is last]
+        lines += [f"{one['resource']} would not run: {one['reason']}" for one in plan["stopped"] if plan is plans[-1]]
         lines += plan["warnings"]
+    lines += preview.get("limits", [])
     if preview.get("self_fencing"):
         lines.append(f"self-fencing: {preview['self_fencing']}")
     return lines + [preview[name] for name in ("balance", "deferred", "alarm") if preview.get(name)]

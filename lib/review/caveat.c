@@ -1,0 +1,257 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "review/caveat.h"
+
+#include <string.h>
+
+#include "base/value.h"
+#include "model/lookup.h"
+#include "replica/earlier.h"
+#include "replica/safety.h"
+#include "sched/intent.h"
+
+static bool
+is_postgresql(const struct mu_config_resource *resource)
+{
+    return mu_text_equal_or_null(resource->provider, "muster") &&
+           mu_text_equal_or_null(resource->type, "postgresql");
+}
+
+static bool
+lacks_host(struct mu_arena *arena, const struct mu_snapshot *snapshot, const char *id,
+           const char *node)
+{
+    const struct mu_params_context context = {.config = snapshot->config,
+                                              .resource =
+                                                  mu_config_find_resource(snapshot->config, id),
+                                              .now_ms = snapshot->now_ms};
+    const char *hosts =
+        context.resource != MU_CONFIG_NONE ? mu_params_lookup_param(&context, "hosts") : NULL;
+
+    return !hosts || !strstr(mu_text_make(arena, " %s", hosts), mu_text_make(arena, " %s=", node));
+}
+
+static void
+add_dropped_hosts(const struct mu_review_outcome *outcome, const char *id, mu_caveats *list)
+{
+    const struct mu_state *state = outcome->state;
+    struct mu_arena *arena = outcome->arena;
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const char *node = state->nodes[i].name;
+
+        if (mu_safety_hold(state, &state->nodes[i], id) == MU_HOLD_YES &&
+            lacks_host(arena, outcome->after, id, node) &&
+            !lacks_host(arena, outcome->before, id, node)) {
+            *mu_vec_add(arena, list) = mu_text_make(
+                arena,
+                "parameter hosts of resource \"%s\" would lose node \"%s\", which runs the "
+                "database: while that node is the primary, replication fails unless its name "
+                "resolves to its replication address; keep %s=ADDRESS in hosts",
+                id, node, node);
+        }
+    }
+}
+
+static bool
+was_unmanaged(const struct mu_config *config, const char *id, int64_t now_ms)
+{
+    uint32_t index = mu_config_find_resource(config, id);
+
+    return !mu_value_bool(mu_lookup_meta(config, index, now_ms, "is-managed"), true) ||
+           mu_value_bool(mu_lookup_meta(config, index, now_ms, "maintenance"),
+                         config->options.maintenance_mode);
+}
+
+/* Returns the warning for a primitive that the change adds, or null. */
+static const char *
+describe_addition(const struct mu_review_outcome *outcome, const struct mu_earlier_lookup *added)
+{
+    const struct mu_config *config = outcome->after->config;
+    uint32_t index = mu_config_find_resource(config, added->id);
+    const struct mu_state_node *node = mu_state_find_node_by_name(outcome->state, added->id);
+    int64_t now_ms = outcome->after->now_ms;
+
+    if (is_postgresql(&config->resources[index])) {
+        return mu_text_make(outcome->arena,
+                            "if the database of resource \"%s\" runs outside the cluster, as it "
+                            "does after \"muster unprotect\", the cluster can demote it and leave "
+                            "it down; to take it over, run \"muster protect postgresql\" instead",
+                            added->id);
+    }
+    if (!added->was_applied) {
+        return NULL;
+    }
+    if (node && node->remote.kind == MU_REMOTE_KIND_REMOTE && node->state == MU_NODE_STATE_DOWN &&
+        !mu_lookup_is_disabled(config, index, now_ms)) {
+        return mu_text_make(
+            outcome->arena,
+            "remote node \"%s\" was removed, and the plan assumes that it answers again; otherwise "
+            "it stays offline%s; if the machine has left the cluster, leave its connection out",
+            added->id,
+            config->options.fencing_enabled && config->options.startup_fencing
+                ? ", and the next start of the whole cluster fences it"
+                : "");
+    }
+    if (was_unmanaged(added->config, added->id, now_ms)) {
+        return mu_text_make(outcome->arena,
+                            "resource \"%s\" was removed while it was unmanaged, and might still "
+                            "run outside the cluster: the plan takes it for stopped, so it can be "
+                            "restarted or moved; add it with is-managed=false first",
+                            added->id);
+    }
+    return NULL;
+}
+
+mu_caveats
+mu_caveat_list_warnings(const struct mu_review_outcome *outcome)
+{
+    const struct mu_config *config = outcome->after->config;
+    struct mu_arena *arena = outcome->arena;
+    MU_VEC(struct mu_earlier_lookup) added = {0};
+    mu_caveats list = {0};
+
+    for (size_t i = 0; i < outcome->fencings.count; i++) {
+        if (outcome->fencings.items[i].warning) {
+            *mu_vec_add(arena, &list) = outcome->fencings.items[i].warning;
+        }
+    }
+    if (!outcome->state || !outcome->before) {
+        return list;
+    }
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        const struct mu_config_resource *resource = &config->resources[i];
+
+        if (resource->kind != MU_RESOURCE_PRIMITIVE || resource->agent_class == MU_AGENT_FENCE) {
+            continue;
+        }
+        if (is_postgresql(resource)) {
+            add_dropped_hosts(outcome, resource->id, &list);
+        }
+        if (mu_config_find_resource(outcome->before->config, resource->id) == MU_CONFIG_NONE &&
+            mu_safety_is_managed(outcome->state, resource->id)) {
+            mu_vec_add(arena, &added)->id = resource->id;
+        }
+    }
+    mu_earlier_find_last(arena, outcome->state, added.items, added.count);
+    for (size_t i = 0; i < added.count; i++) {
+        const char *warning = describe_addition(outcome, &added.items[i]);
+
+        if (warning) {
+            *mu_vec_add(arena, &list) = warning;
+        }
+    }
+    return list;
+}
+
+static bool
+is_unscored_start(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                  const struct mu_action *action)
+{
+    return action->kind == MU_ACTION_RESOURCE && action->task == MU_TASK_START &&
+           action->primitive != MU_PLAN_NONE &&
+           mu_params_is_promotable(snapshot->config, action->primitive, snapshot->now_ms) &&
+           !mu_lookup_transient(&snapshot->status->nodes[action->node],
+                                mu_text_make(arena, "master-%s", action->op.resource));
+}
+
+/* Lists the promotable primitives whose agents have yet to set a score where they start. */
+static mu_caveats
+list_unscored(struct mu_review_outcome *outcome)
+{
+    const struct mu_plan_chain *chain = mu_outcome_get_chain(outcome);
+    const struct mu_config *config = outcome->after->config;
+    bool *is_listed = mu_arena_new(outcome->arena, bool, config->resources_count + 1);
+    mu_caveats list = {0};
+
+    for (const struct mu_plan_step *step = chain->steps; step < chain->steps + chain->count;
+         step++) {
+        for (uint32_t i = 0; i < step->expected->actions_count; i++) {
+            const struct mu_action *action = &step->expected->actions[i];
+
+            if (is_unscored_start(outcome->arena, step->snapshot, action) &&
+                !is_listed[action->primitive]) {
+                is_listed[action->primitive] = true;
+                *mu_vec_add(outcome->arena, &list) = config->resources[action->primitive].id;
+            }
+        }
+    }
+    return list;
+}
+
+static bool
+places_resource(const struct mu_action *action)
+{
+    return action->kind == MU_ACTION_RESOURCE &&
+           (action->task == MU_TASK_START || action->task == MU_TASK_PROMOTE ||
+            action->task == MU_TASK_MIGRATE_TO);
+}
+
+/* A remote node that connects, or whose connection is removed, changes the set of nodes. */
+static bool
+changes_nodes(const struct mu_action *action)
+{
+    return action->kind == MU_ACTION_RESOURCE &&
+           mu_text_equal_or_null(action->agent.type, "remote") &&
+           (action->task == MU_TASK_START ||
+            (action->task == MU_TASK_STOP && action->primitive == MU_PLAN_NONE));
+}
+
+/* A move ends as soon as its own resource has arrived. */
+static bool
+outlasts_move(const struct mu_config *config, const struct mu_overrides *overrides,
+              const struct mu_action *action)
+{
+    return MU_ANY(one, overrides->items, overrides->count,
+                  one->is_once && one->role != MU_ROLE_PROMOTED &&
+                      !mu_intent_is_descendant(config, action->primitive, one->resource));
+}
+
+bool
+mu_caveat_depends_on_timing(struct mu_review_outcome *outcome)
+{
+    const struct mu_plan_chain *chain = mu_outcome_get_chain(outcome);
+
+    for (uint32_t i = 0; i < chain->count; i++) {
+        const struct mu_config *config = chain->steps[i].snapshot->config;
+        const struct mu_overrides overrides = mu_override_list(outcome->arena, config);
+        const struct mu_plan *plan = chain->steps[i].expected;
+        const struct mu_action *event =
+            MU_FIND(one, plan->actions, plan->actions_count, changes_nodes(one));
+
+        if (MU_ANY(one, plan->actions, plan->actions_count,
+                   places_resource(one) &&
+                       ((event && one != event) || outlasts_move(config, &overrides, one)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+mu_caveats
+mu_caveat_list_limits(struct mu_review_outcome *outcome)
+{
+    const mu_caveats unscored = list_unscored(outcome);
+    struct mu_arena *arena = outcome->arena;
+    mu_caveats list = {0};
+
+    if (outcome->obstacle) {
+        *mu_vec_add(arena, &list) = mu_text_make(
+            arena, "this preview uses only the CIB, and can miss a fencing or a stop: %s",
+            outcome->obstacle);
+    }
+    if (outcome->chain->is_truncated) {
+        *mu_vec_add(arena, &list) =
+            mu_text_make(arena, "further actions follow: this preview covers only %d plans",
+                         MU_PLAN_CHAIN_STEPS_MAX);
+    }
+    if (mu_caveat_depends_on_timing(outcome)) {
+        *mu_vec_add(arena, &list) = "the cluster plans again while these actions run, and can then "
+                                    "choose differently between nodes with equal scores";
+    }
+    for (size_t i = 0; i < unscored.count; i++) {
+        *mu_vec_add(arena, &list) = mu_text_make(
+            arena, "a promotion of resource \"%s\" can follow when its agent sets a score",
+            unscored.items[i]);
+    }
+    return list;
+}
