@@ -18,6 +18,8 @@
 #include "base/span.h"
 
 struct mu_audit_facts;
+struct mu_check_preview;
+struct mu_exec_request;
 struct mu_sim;
 struct mu_state;
 struct mu_sim_event;
@@ -98,6 +100,15 @@ struct mu_check_verdict { /* Of the newest crash that the verdict tolerated. */
     bool is_fencing_broken;
 };
 
+enum mu_check_preview_result {
+    MU_CHECK_PREVIEW_HARMLESS,   /* No disruption was previewed, and none happened. */
+    MU_CHECK_PREVIEW_DISRUPTIVE, /* Exactly the previewed disruptions happened. */
+    MU_CHECK_PREVIEW_RACE_EXACT, /* It stated a dependence on timing, but was exact. */
+    MU_CHECK_PREVIEW_RACE_LOST,  /* It stated a dependence on timing, and differed. */
+    MU_CHECK_PREVIEW_OVERTAKEN,  /* A fault, a timer or an agent's change intervened. */
+    MU_CHECK_PREVIEW_RESULTS,
+};
+
 struct mu_check {
     struct mu_check_digest digests[MU_CHECK_DIGESTS];
     uint64_t positions[8];               /* Newest one digested, by node. */
@@ -118,6 +129,8 @@ struct mu_check {
     struct mu_check_plans plans;
     struct mu_check_released released[8]; /* By node. */
     struct mu_check_verdict verdict;
+    struct mu_check_preview *preview; /* Null until that stage starts. */
+    uint32_t previews[MU_CHECK_PREVIEW_RESULTS];
     struct mu_arena scratch;
     const char *waits_for; /* Why the cluster is not well yet. */
     uint32_t waits_node;
@@ -211,5 +224,15 @@ const struct mu_audit_facts *mu_check_verdict_make_facts(struct mu_sim *sim, uin
 
 /* The cluster is well: crashes nodes as the verdict allows, and ends the run. */
 void mu_check_verdict_begin(struct mu_sim *sim);
+
+/* The cluster is well: compares changes with their previews, and ends the run. */
+void mu_check_preview_begin(struct mu_sim *sim);
+/* An agent on 'node' is asked for an operation. */
+void mu_check_preview_exec(struct mu_sim *sim, const char *node,
+                           const struct mu_exec_request *request);
+/* An agent is missing, or changes its promotion score. */
+void mu_check_preview_note_interference(struct mu_sim *sim);
+/* Powers on the remote node that an earlier stage has destroyed. Returns false if there is none. */
+bool mu_check_preview_repair(struct mu_sim *sim);
 
 #endif /* MU_CHECK_CHECK_H */

@@ -321,7 +321,8 @@ has_next_stage(struct mu_sim *sim)
     }
     return mu_sim_drill_advance(sim, state) || mu_sim_update_advance(sim) ||
            (sim->remotes.machines && mu_check_remote_advance(sim, state)) ||
-           (mu_sim_has(&sim->options, MU_SIM_NODE_LOSS) && mu_sim_lease_advance(sim));
+           (mu_sim_has(&sim->options, MU_SIM_NODE_LOSS) && mu_sim_lease_advance(sim)) ||
+           (mu_sim_has(&sim->options, MU_SIM_PREVIEW) && mu_check_preview_repair(sim));
 }
 
 bool
@@ -340,6 +341,8 @@ stage_end(struct mu_sim *sim)
         mu_sim_world_after(&sim->world, CALM_US, (struct mu_sim_event){.handler = on_look});
     } else if (mu_sim_has(&sim->options, MU_SIM_VERDICT)) {
         mu_check_verdict_begin(sim);
+    } else if (mu_sim_has(&sim->options, MU_SIM_PREVIEW)) {
+        mu_check_preview_begin(sim);
     } else {
         sim->is_finished = true;
     }

@@ -30,6 +30,7 @@ enum {
     TAIL_LINES = 80,
     EXTRA_BATCH = 4, /* Seeds that are added at a time for a rare pair. */
     EXTRA_SEEDS_MAX = 400,
+    PREVIEWS_PER_PAIR = 10, /* Times --pairs-min: the required previews with disruptions. */
 };
 
 /* Shared by all processes. */
@@ -39,6 +40,7 @@ struct board {
     uint32_t faults_count; /* Of the newest run alone that came to its end. */
     char failure[512]; /* Likewise. */
     uint64_t virtual_ms, steps, ops, shots, proofs, rings, acked, digests, twice;
+    uint32_t previews[MU_CHECK_PREVIEW_RESULTS];
     uint64_t fingerprint; /* Sum of the hashes of all runs. */
     struct mu_sim_feature_pairs pairs;
     unsigned char results[SEEDS_MAX];
@@ -58,7 +60,7 @@ enum { DEFAULT_PAIRS_MIN = 20 };
 
 struct run {
     uint64_t seed;
-    uint32_t features;
+    uint64_t features;
     bool is_pinned; /* Its features are not drawn. */
 };
 
@@ -71,14 +73,14 @@ static bool is_brief;
 
 static void name_failure(struct run run);
 
-static uint32_t
+static uint64_t
 parse_features(const char *names)
 {
-    uint32_t set = 0;
+    uint64_t set = 0;
 
     if (!mu_sim_feature_parse(names, &set)) {
         fprintf(stderr, "sim: unknown feature in '%s'; expected 'none' or some of %s\n", names,
-                mu_sim_feature_format(UINT32_MAX).text);
+                mu_sim_feature_format(UINT64_MAX).text);
         exit(2);
     }
     return set;
@@ -100,7 +102,7 @@ static void
 draw_features(struct run *run)
 {
     struct mu_sim_feature_choice own = choice;
-    uint32_t conflict;
+    uint64_t conflict;
 
     if (run->is_pinned) {
         own.on |= run->features;
@@ -229,6 +231,9 @@ count_run(const struct mu_sim *sim)
     __atomic_add_fetch(&board->ops, sim->agents.ops_count, __ATOMIC_RELAXED);
     __atomic_add_fetch(&board->shots, sim->agents.shots_count,
                        __ATOMIC_RELAXED);
+    for (uint32_t i = 0; i < MU_CHECK_PREVIEW_RESULTS; i++) {
+        __atomic_add_fetch(&board->previews[i], sim->checks.previews[i], __ATOMIC_RELAXED);
+    }
     __atomic_add_fetch(&board->proofs, sim->lease.proofs_count, __ATOMIC_RELAXED);
     __atomic_add_fetch(&board->rings, sim->ring.reforms_count,
                        __ATOMIC_RELAXED);
@@ -346,7 +351,7 @@ run_rare_pairs(unsigned jobs)
 {
     for (uint32_t added = 0; added < EXTRA_SEEDS_MAX; added += EXTRA_BATCH) {
         struct mu_sim_feature_choice own = choice;
-        const uint32_t pair = mu_sim_feature_find_rare_pair(&board->pairs, pairs_min);
+        const uint64_t pair = mu_sim_feature_find_rare_pair(&board->pairs, pairs_min);
 
         own.on |= pair;
         if (pair == 0 || mu_sim_feature_resolve(&own) != 0) {
@@ -498,6 +503,27 @@ name_failure(struct run run)
            mu_sim_feature_format(run.features).text);
 }
 
+/* Returns false if a run that must cover the pairs has compared too few previews. */
+static bool
+report_previews(void)
+{
+    uint32_t count_min = PREVIEWS_PER_PAIR * pairs_min;
+    const uint32_t *counts = board->previews;
+    uint32_t disruptive = counts[MU_CHECK_PREVIEW_DISRUPTIVE];
+
+    printf("previews: %" PRIu32 " compared, of which %" PRIu32 " had disruptions; %" PRIu32
+           " depended on timing, of which %" PRIu32 " differed; %" PRIu32
+           " met a fault, a timer or a new promotion score\n",
+           counts[MU_CHECK_PREVIEW_HARMLESS] + disruptive, disruptive,
+           counts[MU_CHECK_PREVIEW_RACE_EXACT] + counts[MU_CHECK_PREVIEW_RACE_LOST],
+           counts[MU_CHECK_PREVIEW_RACE_LOST], counts[MU_CHECK_PREVIEW_OVERTAKEN]);
+    if (disruptive < count_min) {
+        printf("FAILED: fewer than %" PRIu32 " compared previews had disruptions; run more seeds\n",
+               count_min);
+    }
+    return disruptive >= count_min;
+}
+
 static int
 summarise(int64_t real_ms)
 {
@@ -522,6 +548,7 @@ summarise(int64_t real_ms)
         }
         printf("\n");
     }
+    is_covered &= report_previews();
     printf("%" PRIu32 " seeds in %.1f s: %.1f h of virtual time, %" PRIu64
            " events, %" PRIu64 " rings, %" PRIu64 " operations, %" PRIu64
            " shots, %" PRIu64 " expired leases, %" PRIu64 " configurations acknowledged, %" PRIu64

@@ -41,7 +41,7 @@
 
 struct mu_sim_options {
     uint64_t seed;
-    uint32_t features; /* See sim_feature.h. */
+    uint64_t features; /* See sim_feature.h. */
     uint32_t nodes_count;
     bool is_cloned;         /* For scripts: resources may run on all nodes. */
     bool has_exit_codes;    /* Agents that fail have more than one way to say so. */
@@ -88,14 +88,14 @@ struct mu_sim {
     struct mu_sim_balance balance;
     struct mu_sim_drill drill;
     struct mu_check checks;
-    uint32_t active_features;
+    uint64_t active_features;
     bool is_failed;
     bool is_finished;
     char failure[512];
 };
 
 /* Draws the options that belong to 'seed' and a set of features. */
-void mu_sim_draw_options(uint64_t seed, uint32_t features, struct mu_sim_options *ret_options);
+void mu_sim_draw_options(uint64_t seed, uint64_t features, struct mu_sim_options *ret_options);
 
 /* Says what is wrong and ends the run. Only the first time counts. */
 MU_PRINTF(2, 3)

@@ -306,6 +306,7 @@ draw_fate(struct mu_sim *sim, struct mu_sim_op *op)
         instance_of(sim, op)->is_foreign = op->is_foreign;
     }
     if (op->presence != MU_SIM_AGENT_PRESENT) {
+        mu_check_preview_note_interference(sim);
         op->will_work = false;
         op->end = op->presence == MU_SIM_AGENT_NO_FILE ? MU_OP_END_NOT_INSTALLED : op->end;
         return duration_us;
@@ -591,6 +592,9 @@ say_score(struct mu_sim *sim, const struct mu_sim_op *op, int32_t rc)
         (is_stop || is_look || is_named(op, "start"))) {
         mu_sim_client_score(sim, op->node, sim->agents.names[op->resource],
                             is_stop ? 0 : score);
+    }
+    if (score > 0 && (is_stop || is_named(op, "start"))) {
+        mu_check_preview_note_interference(sim);
     }
 }
 

@@ -345,6 +345,9 @@ on_clean(struct mu_sim *sim, const struct mu_sim_event *event)
     struct mu_event request = {.type = MU_EVENT_REQUEST};
     uint32_t node = pick_node(sim);
 
+    if (sim->checks.preview) {
+        return; /* That stage needs to be the only operator. */
+    }
     /* A change that nobody was answered about can bring it later, too. */
     mu_sim_world_after(&sim->world, RETRY_US * 4, *event);
     if (node) {

@@ -7,14 +7,14 @@
 #include "base/digest.h"
 #include "cts/sim/sim.h"
 
-#define BIT(feature) (1U << (feature))
+#define BIT(feature) (UINT64_C(1) << (feature))
 
 /* A run with few features is fast, and lets no feature mask a fault of another. */
 static const struct {
     const char *name;
     uint32_t per_thousand; /* Of the runs in which it is possible. */
-    uint32_t required;
-    uint32_t excluded;
+    uint64_t required;
+    uint64_t excluded;
 } features[MU_SIM_FEATURES_COUNT] = {
     [MU_SIM_VOTES] = {"votes", 220, 0, 0},
     [MU_SIM_QDEVICE] = {"qdevice", 300, 0, BIT(MU_SIM_VOTES)},
@@ -49,10 +49,13 @@ static const struct {
     [MU_SIM_THOUSAND] = {"thousand", 0, BIT(MU_SIM_REMOTE),
                          BIT(MU_SIM_VOTES) | BIT(MU_SIM_QDEVICE)},
     [MU_SIM_BLIND_MAJORITY] = {"blind-majority", 0, BIT(MU_SIM_FORCE), 0},
+    [MU_SIM_PREVIEW] = {"preview", 300, 0,
+                        BIT(MU_SIM_VERDICT) | BIT(MU_SIM_BALANCE) | BIT(MU_SIM_FORCE) |
+                            BIT(MU_SIM_THOUSAND)},
 };
 
 bool
-mu_sim_feature_parse(const char *names, uint32_t *set)
+mu_sim_feature_parse(const char *names, uint64_t *set)
 {
     if (strcmp(names, "none") == 0) {
         return true;
@@ -73,7 +76,7 @@ mu_sim_feature_parse(const char *names, uint32_t *set)
 }
 
 struct mu_sim_feature_text
-mu_sim_feature_format(uint32_t set)
+mu_sim_feature_format(uint64_t set)
 {
     struct mu_sim_feature_text names = {"none"};
     size_t length = 0;
@@ -88,7 +91,7 @@ mu_sim_feature_format(uint32_t set)
     return names;
 }
 
-uint32_t
+uint64_t
 mu_sim_feature_resolve(struct mu_sim_feature_choice *choice)
 {
     for (uint32_t i = MU_SIM_FEATURES_COUNT; i-- > 0;) {
@@ -110,10 +113,10 @@ mu_sim_feature_init_prng(struct mu_prng *prng, uint64_t seed, enum mu_sim_featur
     mu_prng_init(prng, mu_prng_next(prng) ^ mu_digest_of(name, strlen(name)).low);
 }
 
-uint32_t
+uint64_t
 mu_sim_feature_draw(uint64_t seed, struct mu_sim_feature_choice choice)
 {
-    uint32_t set = choice.on;
+    uint64_t set = choice.on;
 
     for (uint32_t i = 0; i < MU_SIM_FEATURES_COUNT; i++) {
         struct mu_prng prng;
@@ -146,12 +149,12 @@ mu_sim_feature_note(struct mu_sim *sim, enum mu_sim_feature feature)
 }
 
 void
-mu_sim_feature_count_pairs(struct mu_sim_feature_pairs *pairs, uint32_t active)
+mu_sim_feature_count_pairs(struct mu_sim_feature_pairs *pairs, uint64_t active)
 {
     for (uint32_t row = 0; row < MU_SIM_PAIRED_COUNT; row++) {
         for (uint32_t column = 0; column <= row; column++) {
-            __atomic_add_fetch(&pairs->counts[row][column], active >> row & active >> column & 1,
-                               __ATOMIC_RELAXED);
+            __atomic_add_fetch(&pairs->counts[row][column],
+                               (uint32_t)(active >> row & active >> column & 1), __ATOMIC_RELAXED);
         }
     }
 }
@@ -164,7 +167,7 @@ is_possible(uint32_t first, uint32_t second)
     return mu_sim_feature_resolve(&choice) == 0;
 }
 
-uint32_t
+uint64_t
 mu_sim_feature_find_rare_pair(const struct mu_sim_feature_pairs *pairs, uint32_t count_min)
 {
     for (uint32_t row = 0; row < MU_SIM_PAIRED_COUNT; row++) {

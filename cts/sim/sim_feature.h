@@ -54,17 +54,18 @@ enum mu_sim_feature {
     MU_SIM_LATE_QUORUM,
     MU_SIM_THOUSAND,
     MU_SIM_BLIND_MAJORITY,
+    MU_SIM_PREVIEW,
     MU_SIM_FEATURES_COUNT,
 };
 
 /* A set of features has one bit for each. Those in neither set are drawn. */
 struct mu_sim_feature_choice {
-    uint32_t on;
-    uint32_t off;
+    uint64_t on;
+    uint64_t off;
 };
 
 struct mu_sim_feature_text {
-    char text[320];
+    char text[512];
 };
 
 /* The number of runs in which both features were active. Processes can share it. */
@@ -73,15 +74,15 @@ struct mu_sim_feature_pairs {
 };
 
 /* Adds the comma-separated names, or "none", to '*set'. Returns false if a name is unknown. */
-bool mu_sim_feature_parse(const char *names, uint32_t *set);
-struct mu_sim_feature_text mu_sim_feature_format(uint32_t set);
+bool mu_sim_feature_parse(const char *names, uint64_t *set);
+struct mu_sim_feature_text mu_sim_feature_format(uint64_t set);
 
 /* Adds what the features that are on require and exclude. Returns the features that would have
  * to be both on and off. */
-uint32_t mu_sim_feature_resolve(struct mu_sim_feature_choice *choice);
+uint64_t mu_sim_feature_resolve(struct mu_sim_feature_choice *choice);
 
 /* Returns the features of 'seed' for a resolved choice. */
-uint32_t mu_sim_feature_draw(uint64_t seed, struct mu_sim_feature_choice choice);
+uint64_t mu_sim_feature_draw(uint64_t seed, struct mu_sim_feature_choice choice);
 
 bool mu_sim_has(const struct mu_sim_options *options, enum mu_sim_feature feature);
 
@@ -94,10 +95,10 @@ void mu_sim_feature_init_prng(struct mu_prng *prng, uint64_t seed, enum mu_sim_f
 /* Records that the feature has had an effect in this run. To be drawn is not enough. */
 void mu_sim_feature_note(struct mu_sim *sim, enum mu_sim_feature feature);
 
-void mu_sim_feature_count_pairs(struct mu_sim_feature_pairs *pairs, uint32_t active);
+void mu_sim_feature_count_pairs(struct mu_sim_feature_pairs *pairs, uint64_t active);
 
 /* Returns the two features of a possible pair that has fewer than 'count_min' runs, or 0. */
-uint32_t mu_sim_feature_find_rare_pair(const struct mu_sim_feature_pairs *pairs,
+uint64_t mu_sim_feature_find_rare_pair(const struct mu_sim_feature_pairs *pairs,
                                        uint32_t count_min);
 
 /* Prints the table. Returns false if a possible pair has fewer than 'count_min' runs. */

@@ -481,6 +481,7 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_effect *effect)
         break;
     case MU_EFFECT_EXEC:
         mu_sim_story_mix(&sim->story, effect->exec.exec_id);
+        mu_check_preview_exec(sim, sim->nodes[node].name, &effect->exec);
         mu_sim_job_check_exec(sim, node, &effect->exec);
         if (!mu_sim_remote_exec(sim, node, &effect->exec)) {
             mu_sim_agent_exec(sim, node, &effect->exec);

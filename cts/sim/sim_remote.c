@@ -221,6 +221,7 @@ perform(struct mu_sim *sim, uint32_t machine, const struct mu_remote_effect *eff
         mu_sim_link_answer(sim, effect);
         break;
     case MU_REMOTE_EFFECT_EXEC:
+        mu_check_preview_exec(sim, self->name, &effect->exec);
         mu_sim_job_check_exec(sim, machine, &effect->exec);
         (void)mu_sim_remote_exec(sim, machine, &effect->exec);
         break;

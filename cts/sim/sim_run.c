@@ -93,7 +93,7 @@ draw_shape(struct mu_prng *prng, struct mu_sim_options *options)
 }
 
 void
-mu_sim_draw_options(uint64_t seed, uint32_t features, struct mu_sim_options *ret_options)
+mu_sim_draw_options(uint64_t seed, uint64_t features, struct mu_sim_options *ret_options)
 {
     struct mu_prng prng;
     struct mu_sim_options options = {.seed = seed, .features = features};
