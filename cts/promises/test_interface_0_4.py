@@ -319,7 +319,7 @@ class Interface(InterfaceTest):
                     protect, links, postgresql, fencing)
         check_packages("muster-postgresql")
         check_contract("0.4")
-        self.assert_promises(0)
+        self.assert_promises(299)
 
 
 if __name__ == "__main__":

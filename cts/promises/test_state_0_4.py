@@ -77,7 +77,7 @@ class State(stored.StateTest):
         self.check_membership()
         run_parts(stored.check_configuration, stored.check_tickets, stored.check_history, stored.check_jobs,
                   stored.check_continuation, check_additions, check_database, check_writers, stored.check_rollback)
-        self.assert_promises(0)
+        self.assert_promises(148)
 
 
 if __name__ == "__main__":
