@@ -6,6 +6,7 @@
 
 #include "base/array.h"
 #include "cts/sim/sim.h"
+#include "replica/feature.h"
 #include "replica/state.h"
 
 static const char *const names[MU_SIM_PARTIALS_MAX] = {"x0", "x1", "x2"};

@@ -2,6 +2,7 @@
 #include "cts/sim/sim_ticket.h"
 
 #include "cts/sim/sim.h"
+#include "replica/feature.h"
 #include "replica/state.h"
 
 /* The operator waits for each answer, so the requests have an order. */
