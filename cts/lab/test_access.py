@@ -259,6 +259,7 @@ class Access(Users):
                             (request, told[request]))
         for answer in told["survey"][-3:]:  # The queries of a fence device and of the keys.
             self.assertIn("permission denied", answer)
+        self.assertRegex(self.lab.log("node1", "musterd.log"), f'refused for user "{name}" .*node query "nodelist"')
         for request in ("status", "cib", "history", "plan"):
             self.assertFalse(told[request][0].startswith(("refused", "no answer")),
                              (request, told[request]))

@@ -17,6 +17,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from lab import SKIPPED, Lab, LabTest, run_tests
+from test_unattended import REMOTE_SECRET, SECRET
 
 TOP = Path(__file__).resolve().parents[2]
 WEB = "primitive web Dummy params fake='HIDDEN\\1' meta password='a\"HIDDEN2' op monitor interval=10s"
@@ -62,10 +63,11 @@ class Installation(unittest.TestCase):
     """The role on a host that has Muster 0.10-1. Its programs only record their arguments."""
 
     PROGRAMS = {"rpm": 'test "$3" = muster && echo installed 0.10-1', "dnf": "", "firewall-cmd": "echo ssh",
-                "muster": """echo '{"changed": false, "cluster": {}}'"""}
+                "muster": """case $* in --version) exec echo muster $RELEASE;; *--secret-file*) cat >>~/secrets;; esac
+                             echo '{"changed": false, "cluster": {}}'"""}
 
-    def play(self, **keywords):
-        home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+    def play(self, variables=None, release="0.10.0", **keywords):
+        self.home = home = Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(TOP / "tools/ansible", home / "collections/ansible_collections/muster/cluster")
         for name, body in self.PROGRAMS.items():
             (home / name).write_text(f'#!/bin/sh\necho {name} "$@" >>{home}/calls\n{body}\n')
@@ -73,10 +75,11 @@ class Installation(unittest.TestCase):
         (home / "play.yml").write_text(json.dumps([{
             "hosts": "localhost", "gather_facts": False, "roles": ["muster.cluster.muster"], **keywords,
             "vars": {"ansible_facts": {"pkg_mgr": "dnf", "hostname": "node1"}, "muster_nodes": ["localhost"],
-                     "muster_secret": "HIDDEN", "muster_console": True, "muster_quorum_device": "arbiter"}}]))
+                     "muster_secret": "HIDDEN", "muster_console": True, "muster_quorum_device": "arbiter",
+                     **(variables or {})}}]))
         done = subprocess.run(["ansible-playbook", "play.yml"], cwd=home, input="", capture_output=True, text=True,
                               timeout=300, env={"PATH": f"{home}:{os.environ['PATH']}", "HOME": str(home),
-                                                "LANG": "C.UTF-8", "ANSIBLE_PIPELINING": "1"})
+                                                "LANG": "C.UTF-8", "ANSIBLE_PIPELINING": "1", "RELEASE": release})
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return re.findall(r"^dnf .*|--add-service|--reload", (home / "calls").read_text(), re.M)
 
@@ -86,6 +89,17 @@ class Installation(unittest.TestCase):
 
     def test_the_keyword_check_mode_changes_nothing(self):
         self.assertEqual(self.play(check_mode=True), [])
+
+    def test_a_remote_node_gets_the_remote_secret(self):
+        for release, expected in ("0.10.0", REMOTE_SECRET), ("0.4.0", SECRET):
+            self.play({"muster_secret": f"{SECRET}\n", "muster_nodes": ["127.0.0.1"], "muster_firewalld": False,
+                       "muster_remote_nodes": ["localhost"]}, release)
+            self.assertEqual((self.home / "secrets").read_text().strip(), expected)
+
+    def test_the_join_port_can_be_closed(self):
+        self.play({"muster_accept_joins": False, "muster_firewalld": False})
+        self.assertIn("cluster add --no-secret", (self.home / "calls").read_text())
+        self.assertFalse((self.home / "secrets").exists())
 
 
 class Modules(LabTest):

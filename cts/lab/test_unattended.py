@@ -17,6 +17,7 @@ from lab import run_tests  # noqa: E402
 
 CONF = test_setup.CONF
 SECRET = "7c1e9a40b3f85d26e0a47b91c5d3f862"
+REMOTE_SECRET = "muster-remote-join:d78031ab74f39af18a68528532abeba500bed6d5fe4bb37064cfd03dcadb5498"
 OTHER = "echo 05b8e2d7a1c94f63b07e5a28d1f4c693 |"
 PACEMAKER = "/etc/systemd/system/pacemaker.service"
 FILES = f"cat {CONF}; sha256sum /etc/corosync/authkey"
@@ -108,7 +109,13 @@ class Unattended(Machines):
         self.twice(alpha, "muster apply /root/all")
         self.assertIn("also admits cluster nodes", str(self.good(far, f"{line} --remote", False)["warnings"]))
         self.assertEqual(self.good(far, f"{restricted} --remote", False)["warnings"], [])
-        self.assertEqual(beta.run("muster cluster add --print-remote-secret"), far.run("cat /root/remote"))
+        self.assertEqual(beta.run("muster cluster add --print-remote-secret"), REMOTE_SECRET)
+        for is_remote in True, False:  # The member enforces the restriction, whatever the client is.
+            hello = json.dumps({"name": "far", "address": "192.0.2.3", "repeat": True, "remote": is_remote})
+            answer = far.run(rf"printf '%s\0' '{hello}' | openssl s_client -quiet -connect 192.0.2.2:5407"
+                             " -psk_identity muster-restricted -ciphersuites TLS_AES_128_GCM_SHA256"
+                             r" -psk $(cut -d: -f2 /root/remote) 2>/dev/null | tr -d '\0'", check=False)
+            self.assertEqual(answer, '{"joined":true}' if is_remote else "")
         self.good(far, "muster cluster join 192.0.2.1 0113-TZ60-0000-000A --remote"
                        " --address 192.0.2.3", False)
         self.good(beta, line, False)
