@@ -20,6 +20,12 @@ static const char *const anchors[] = {
     "id='retired'>", "id='db-meta'>",  "<resources>", "<acls>",
 };
 
+static bool
+set_has_resource(const struct mu_config_set *set, uint32_t resource)
+{
+    return MU_ANY(one, set->resources, set->resources_count, *one == resource);
+}
+
 static void
 db_check(const struct mu_config *config)
 {
@@ -33,9 +39,7 @@ db_check(const struct mu_config *config)
 
         mu_assert(location->resource != db && !location->pattern);
         for (uint32_t k = 0; k < location->sets_count; k++) {
-            const struct mu_config_set *set = &location->sets[k];
-
-            mu_assert(!MU_ANY(one, set->resources, set->resources_count, *one == db));
+            mu_assert(!set_has_resource(&location->sets[k], db));
         }
     }
 }

@@ -156,6 +156,12 @@ users_try(const char *request, const char *expected)
                   permitted, expected);
 }
 
+static bool
+has_expectation(const char *name)
+{
+    return MU_ANY(row, requests, MU_COUNT(requests), strcmp(row->name, name) == 0);
+}
+
 START_TEST(every_request_as_every_user)
 {
     json_auto_t *kinds = mu_request_kind_list();
@@ -164,8 +170,7 @@ START_TEST(every_request_as_every_user)
     for (size_t i = 0; i < json_array_size(kinds); i++) {
         const char *name = mu_field_text(json_array_get(kinds, i), "name");
 
-        ck_assert_msg(MU_ANY(row, requests, MU_COUNT(requests), strcmp(row->name, name) == 0),
-                      "request \"%s\" has no expectation", name);
+        ck_assert_msg(has_expectation(name), "request \"%s\" has no expectation", name);
     }
     for (const struct expectation *row = requests; row < requests + MU_COUNT(requests); row++) {
         users_try(quotes_replace(mu_text_make(&fixture.arena, "{'request': '%s'%s%s}", row->name,

@@ -84,6 +84,12 @@ mu_access_log_make_entry(const struct mu_api_credentials *who, const json_t *req
     return true;
 }
 
+static bool
+has_poll(const struct mu_access_log *log, struct mu_digest digest)
+{
+    return MU_ANY(one, log->polls, MU_COUNT(log->polls), mu_digest_is_equal(*one, digest));
+}
+
 const char *
 mu_access_log_admit_entry(struct mu_access_log *log, const struct mu_access_log_entry *entry,
                           struct mu_instant now, struct mu_arena *scratch)
@@ -102,7 +108,7 @@ mu_access_log_admit_entry(struct mu_access_log *log, const struct mu_access_log_
     if (entry->is_polled && !entry->is_refused) {
         const struct mu_digest digest = mu_digest_of(entry->text, strlen(entry->text));
 
-        if (MU_ANY(one, log->polls, MU_COUNT(log->polls), mu_digest_is_equal(*one, digest))) {
+        if (has_poll(log, digest)) {
             return NULL;
         }
         log->polls[log->polls_count++ % MU_ACCESS_LOG_SLOTS_COUNT] = digest;

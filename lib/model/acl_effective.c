@@ -38,10 +38,14 @@ static const struct alternative {
  * of its name. So these meta attributes give control over another object. */
 #define CONTROLLING_NAMES "container remote-node"
 
+struct target {
+    const struct mu_doc_element *element;
+};
+
 /* The elements of a document that an id can refer to. */
 struct targets {
     struct mu_index ids;
-    MU_VEC(const struct mu_doc_element *) elements;
+    MU_VEC(struct target) elements;
 };
 
 struct check {
@@ -85,7 +89,7 @@ targets_collect(struct mu_arena *arena, const struct mu_doc *doc, struct targets
         if (mu_doc_get(one, "id") &&
             !mu_names_is_among(mu_doc_name(one), "node resource_ref obj_ref role role_ref") &&
             mu_index_add(&targets->ids, mu_doc_get(one, "id"), (uint32_t)targets->elements.count)) {
-            *mu_vec_add(arena, &targets->elements) = one;
+            mu_vec_add(arena, &targets->elements)->element = one;
         }
     }
 }
@@ -95,7 +99,7 @@ target_find(const struct targets *targets, const char *id)
 {
     uint32_t index = id ? mu_index_find(&targets->ids, id) : MU_INDEX_NONE;
 
-    return index < targets->elements.count ? targets->elements.items[index] : NULL;
+    return index < targets->elements.count ? targets->elements.items[index].element : NULL;
 }
 
 /* The value is null unless 'element' is a meta attribute with one of CONTROLLING_NAMES. */
