@@ -288,6 +288,9 @@ failure_text(const struct mu_why *why, const struct mu_plan_reason *reason)
     bool is_block =
         reason->kind == MU_REASON_ON_FAIL_STOP && reason->numbers[1];
 
+    if (reason->kind == MU_REASON_UNPROVEN) {
+        return unproven_text(why, reason);
+    }
     return mu_text_make(
         why->arena, "%s%s%s", before[reason->kind] ? before[reason->kind] : "",
         mu_names_failure(why->arena, reason->op),
@@ -801,9 +804,8 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_MISCONFIGURED:
     case MU_REASON_STOP_FAILED:
     case MU_REASON_ON_FAIL_STOP:
-        return failure_text(why, reason);
     case MU_REASON_UNPROVEN:
-        return unproven_text(why, reason);
+        return failure_text(why, reason);
     case MU_REASON_COLOCATION:
         return colocation_text(why, reason, node);
     case MU_REASON_DEPENDENT:
@@ -893,6 +895,16 @@ ticket_lift(const struct mu_why *why, const char *id, bool is_granted)
                         id);
 }
 
+static const char *
+utilization_lift(const struct mu_why *why, const struct mu_plan_reason *reason, const char *node)
+{
+    return lacks_utilization(why, reason->detail, reason->node)
+               ? mu_text_make(why->arena, "muster node utilization %s set %s CAPACITY", node,
+                              reason->detail)
+               : mu_text_make(why->arena, "free up capacity for %s=%d on %s", reason->detail,
+                              (int)reason->numbers[0], node);
+}
+
 struct mu_why_remedies
 mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
             uint32_t instance, uint32_t node)
@@ -927,13 +939,7 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
             mu_text_make(why->arena, "muster resource start %s",
                          stopped_role(why, reason).resource));
     case MU_REASON_UTILIZATION:
-        return mu_why_single(
-            lacks_utilization(why, reason->detail, reason->node)
-                ? mu_text_make(why->arena,
-                               "muster node utilization %s set %s CAPACITY",
-                               where, reason->detail)
-                : mu_text_make(why->arena, "free up capacity for %s=%d on %s",
-                               reason->detail, (int)reason->numbers[0], where));
+        return mu_why_single(utilization_lift(why, reason, where));
     case MU_REASON_COLOCATION:
         return mu_why_single(
             node == MU_PLAN_NONE && (reason->score < 0 || reason->numbers[1])
