@@ -23,7 +23,6 @@
 #include "replica/remotes.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
-#include "replica/unproven.h"
 
 /* A fencing that fails begins again after a pause that grows to this. */
 static const int64_t PAUSE_MS_MAX = 30000;
@@ -774,7 +773,6 @@ target_set_down(struct mu_apply *apply, struct mu_state_node *target)
     target->was_fenced = target->is_newly_down = true;
     target->has_run = false;
     mu_former_agent_on_fenced(state, target->id);
-    (void)mu_unproven_unblock(state, target->id, "");
     mu_apply_completeness(apply);
 }
 

@@ -159,7 +159,7 @@ mu_unproven_unblock(struct mu_state *state, uint32_t node_id, const char *resour
 {
     const uint32_t count = state->unproven.blocks_count;
     const uint32_t index =
-        count > 0 ? mu_config_find_resource(state->config, resource) : MU_CONFIG_NONE;
+        *resource ? mu_config_find_resource(state->config, resource) : MU_CONFIG_NONE;
 
     for (uint32_t i = count; i-- > 0;) {
         const struct mu_state_block *block = &state->unproven.blocks[i];
