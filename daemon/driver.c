@@ -538,6 +538,14 @@ api_disconnect(void *context, uint64_t client, const char *cause)
     }
 }
 
+static const struct mu_agent_host *
+api_agent_host(void *context)
+{
+    const struct mu_driver *driver = context;
+
+    return &mu_exec_get_config(driver->exec)->host;
+}
+
 static char *
 api_host_info(void *context)
 {
@@ -853,6 +861,7 @@ open_clients(struct mu_driver *driver, struct mu_errbuf *err)
         .respond = api_respond,
         .notify = api_notify,
         .host_info = api_host_info,
+        .agent_host = api_agent_host,
         .node_reply = node_reply_send,
         .submit = api_submit,
         .job = api_job,

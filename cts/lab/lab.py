@@ -208,6 +208,16 @@ class Lab:
     def start_daemon(self, node):
         self.ask("start-daemon", node)
 
+    def crash_daemon(self, node):
+        """Kill the daemon as a fault does. SIGILL causes no report of a sanitizer."""
+        def read_pid():
+            return self.shell(node, "cat /run/muster/musterd.pid").strip()
+
+        pid = read_pid()
+        self.shell(node, f"kill -ILL {pid}")
+        self.wait(lambda: read_pid() not in ("", pid), "musterd has restarted")
+        self.wait_online()
+
     def fence_mode(self, mode, delay_ms=0, node=None):
         self.ask("power-mode", node, mode=mode, ms=delay_ms)
 

@@ -177,21 +177,11 @@ class CrashLoop(LabTest):
     def make_lab(cls):
         return Lab(2)
 
-    def crash(self, node):
-        """Kill the daemon as a fault does. SIGILL causes no report of a sanitizer."""
-        def read_pid():
-            return self.lab.shell(node, "cat /run/muster/musterd.pid").strip()
-
-        pid = read_pid()
-        self.lab.shell(node, f"kill -ILL {pid}")
-        self.lab.wait(lambda: read_pid() not in ("", pid), "musterd has restarted")
-        self.lab.wait_online()
-
     def test_repeated_crashes_suspend_planning_and_harm_nothing(self):
         self.done("configure", "primitive", "power", "stonith:fence_lab")
         self.define("web")
         for node in self.lab.nodes * 3:
-            self.crash(node)
+            self.lab.crash_daemon(node)
         for node in self.lab.nodes:
             status = self.status(node)
             self.assertEqual(status["problems"][0]["code"], "planning")

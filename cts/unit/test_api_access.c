@@ -53,6 +53,7 @@ static const struct expectation requests[] = {
     {"update", READERS, ""},
     {"state", "RAV....", "RA.ON..", ""},
     {"authorize", WRITERS, "'change': {'request': 'cleanup'}"},
+    {"review", WRITERS, "'change': {'request': 'cleanup'}"},
     {"config", WRITERS, "'xml': '<configuration/>'"},
     {"cleanup", WRITERS, ""},
     {"cleanup", WRITERS_AND_W1, "'node': 'w1'"},

@@ -15,6 +15,7 @@
 #include "daemon/store/crash_file.h"
 #include "model/pattern.h"
 #include "replica/state.h"
+#include "review/review.h"
 #include "sched/plan_limit.h"
 #include "sched/suspension.h"
 
@@ -65,6 +66,34 @@ snapshot_make(void)
                          mu_state_make_snapshot(mu_core_get_state(lone.core), 1, 0, &lone.arena),
                          sizeof(struct mu_snapshot));
 }
+
+static void
+last_finding_expect(const struct mu_review *review, enum mu_code code, bool is_held_back)
+{
+    const mu_review_findings findings = mu_review_list_findings(review);
+
+    ck_assert_int_eq(findings.count > 0 ? findings.items[findings.count - 1].diagnostic.code
+                                        : MU_CODE_NONE,
+                     code);
+    ck_assert_int_eq(mu_review_find_objection(&findings) != NULL, is_held_back);
+}
+
+START_TEST(test_unfinished_review)
+{
+    struct mu_review review = {.arena = &lone.arena};
+    struct mu_request request = {.type = MU_REQUEST_CONFIG};
+
+    start(0);
+    request.xml = mu_core_get_state(lone.core)->config_xml;
+    ck_assert_int_eq(
+        mu_review_propose_config(&review, snapshot_make(), &request, &(struct mu_errbuf){0}), 0);
+    last_finding_expect(&review, MU_CODE_LIMIT, true);
+    mu_review_run_stage(&review);
+    last_finding_expect(&review, MU_CODE_UNREVIEWED, false);
+    mu_review_run_stage(&review);
+    last_finding_expect(&review, MU_CODE_NONE, false);
+}
+END_TEST
 
 START_TEST(test_patterns)
 {
@@ -255,6 +284,7 @@ main(void)
     tcase_set_timeout(tests, 300);
     tcase_add_checked_fixture(tests, NULL, teardown);
     tcase_add_test(tests, test_patterns);
+    tcase_add_test(tests, test_unfinished_review);
     tcase_add_loop_test(tests, test_a_stored_excess_suspends_planning_until_it_is_removed, 0,
                         MU_COUNT(oversized));
     tcase_add_test(tests, test_a_smaller_excess_has_a_smaller_estimate);

@@ -8,7 +8,7 @@
 #include "api/node_query.h"
 #include "api/request.h"
 #include "api/request_cost.h"
-#include "api/schedule_change.h"
+#include "api/review_json.h"
 #include "base/array.h"
 #include "base/field.h"
 #include "base/heap.h"
@@ -17,8 +17,8 @@
 #include "base/text.h"
 #include "daemon/api/api_job.h"
 #include "daemon/api/api_private.h"
+#include "daemon/api/api_review.h"
 #include "daemon/api/request_queue.h"
-#include "sys/zone.h"
 
 enum { WAITERS_COUNT_MAX = 1024 };
 enum { REVISIONS_UNREAD_MAX = 8 }; /* A status reads them for the origins of overrides. */
@@ -68,6 +68,9 @@ mu_api_free(struct mu_api *api)
     mu_arena_done(&api->loads_arena);
     mu_arena_done(&api->origins_arenas[0]);
     mu_arena_done(&api->origins_arenas[1]);
+    for (uint32_t i = 0; i < api->waiters_count; i++) {
+        json_decref(api->waiters[i].diagnostics);
+    }
     free(api->waiters);
     free(api->subscribers);
     free(api);
@@ -108,6 +111,17 @@ change_submit(struct mu_api *api, const struct mu_api_task *task)
     }
 }
 
+static void
+change_hand_over(struct mu_api *api, const struct mu_api_proposal *proposal)
+{
+    const struct mu_request *change = proposal->change;
+    const struct mu_span packed = mu_request_queue_pack(&api->scratch, change);
+
+    mu_api_worker_run_in_daemon(
+        api, &(struct mu_api_task){change_submit, change->client, packed.data, packed.size,
+                                   (const char *)change->xml.data, change->xml.size});
+}
+
 /* Requests that change something go through the core of this node into the
  * order that all nodes share; the answer comes when they are applied. */
 static void
@@ -116,7 +130,7 @@ answer_wish(struct mu_api *api, const struct mu_api_call *call)
     struct mu_request wish = {.client = call->client};
     struct mu_errbuf err = {.text = ""};
     struct mu_authorize_client client;
-    struct mu_span packed;
+    const struct mu_api_proposal proposal = {.call = call, .change = &wish, .submit = change_hand_over};
     int rc = mu_request_read(call->request, call->credentials->user, &wish,
                              &api->scratch, &err);
 
@@ -130,29 +144,20 @@ answer_wish(struct mu_api *api, const struct mu_api_call *call)
     }
     client = mu_api_access_get_permissions(api, call->credentials);
     rc = mu_authorize_change(&client, call->request, &wish, &api->scratch, &err);
-    if (rc == 0 && wish.type == MU_REQUEST_CONFIG && !mu_field_is_true(call->request, "restore")) {
-        const struct mu_schedule_reader reader = {
-            .arena = &api->scratch, .zones = &mu_zone_database, .err = &err};
-
-        rc = mu_schedule_change_check(&reader, mu_api_state(api), wish.xml);
-    }
+    rc = rc < 0 ? rc : mu_request_cost_check_fields(call->request, &wish, &err);
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
-        return;
-    }
-    rc = mu_request_cost_prevalidate(mu_api_state(api), call->request, &wish, &api->scratch, &err);
-    if (rc < 0) {
-        mu_api_respond_error(api, call->client, rc, err.text); /* It can name hidden objects. */
         return;
     }
     if (wish.type == MU_REQUEST_CONFIG) {
         wish.objects_count =
             mu_show_changes_count(mu_api_state(api), wish.xml, &api->scratch);
     }
-    packed = mu_request_queue_pack(&api->scratch, &wish);
-    mu_api_worker_run_in_daemon(api,
-                        &(struct mu_api_task){change_submit, call->client, packed.data, packed.size,
-                                              (const char *)wish.xml.data, wish.xml.size});
+    if (mu_review_json_is_required(call->request)) {
+        mu_api_review_run(api, &proposal);
+    } else {
+        change_hand_over(api, &proposal);
+    }
 }
 
 static int
@@ -315,6 +320,7 @@ static void
 waiter_remove(struct mu_api *api, uint32_t index)
 {
     mu_assert(index < api->waiters_count);
+    json_decref(api->waiters[index].diagnostics);
     api->waiters[index] = api->waiters[--api->waiters_count];
 }
 
@@ -357,6 +363,7 @@ mu_api_reply(struct mu_api *api, const struct mu_effect_reply *reply)
 {
     for (uint32_t i = 0; i < api->waiters_count; i++) {
         struct mu_api_waiter waiter = api->waiters[i];
+        json_auto_t *diagnostics = json_incref(waiter.diagnostics);
 
         if (waiter.request == 0 || waiter.request != reply->request) {
             continue;
@@ -377,7 +384,8 @@ mu_api_reply(struct mu_api *api, const struct mu_effect_reply *reply)
 
             (needs_filter ? mu_api_respond : mu_api_access_respond_unfiltered)(
                 api, waiter.client,
-                json_pack("{s:s?, s:s?}", "text", reply->text, "revision", reply->revision));
+                json_pack("{s:s?, s:s?, s:O*}", "text", reply->text, "revision", reply->revision,
+                          "diagnostics", diagnostics));
         }
         return;
     }

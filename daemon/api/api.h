@@ -26,6 +26,7 @@
 #include "node/event.h"
 #include "sys/mapping.h"
 
+struct mu_agent_host;
 struct mu_job_search;
 struct mu_loop;
 struct mu_recorded_query;
@@ -64,6 +65,9 @@ struct mu_api_host {
 
     /* Returns the reply to the query HOST_INFO on the heap, or null. It runs in a worker. */
     char *(*host_info)(void *context);
+
+    /* Returns where the agents are. May be left out. */
+    const struct mu_agent_host *(*agent_host)(void *context);
 
     /* Sends 'text' as the reply to 'query'. */
     void (*node_reply)(void *context, const struct mu_effect_node_query *query, const char *text);

@@ -13,6 +13,7 @@
 #include "base/field.h"
 #include "daemon/api/api_job.h"
 #include "daemon/api/api_private.h"
+#include "daemon/api/api_review.h"
 #include "replica/state_dump.h"
 #include "show/event_search.h"
 #include "show/loads.h"
@@ -398,6 +399,7 @@ static const struct {
     {"timeline", answer_timeline},
     {"counts", answer_counts},
     {"cib", answer_cib},
+    {"review", mu_api_review_handle_request},
     {"revisions", answer_revisions},
     {"writers", answer_writers},
     {"revision", answer_revision},

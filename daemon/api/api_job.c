@@ -8,12 +8,14 @@
 
 #include "api/job_request.h"
 #include "api/procedure_request.h"
+#include "api/review_json.h"
 #include "api/schedule_remote.h"
 #include "api/update_request.h"
 #include "base/array.h"
 #include "base/field.h"
 #include "base/text.h"
 #include "daemon/api/api_job_find.h"
+#include "daemon/api/api_review.h"
 #include "job/spec.h"
 #include "node/core.h"
 #include "procedure/update_step.h"
@@ -283,6 +285,12 @@ mu_api_job_control_update(struct mu_api *api, const struct mu_api_call *call)
     }
 }
 
+static void
+drain_submit(struct mu_api *api, const struct mu_api_proposal *proposal)
+{
+    entry_encode_and_submit(api, proposal->call, proposal->context);
+}
+
 void
 mu_api_job_control_procedure(struct mu_api *api, const struct mu_api_call *call)
 {
@@ -303,6 +311,13 @@ mu_api_job_control_procedure(struct mu_api *api, const struct mu_api_call *call)
                                          mu_procedure_request_make_result(call->request, &client,
                                                                           mu_clock_wall_ms(),
                                                                           &api->scratch));
+    } else if (mu_review_json_is_required(call->request)) {
+        mu_api_review_run(
+            api, &(struct mu_api_proposal){.call = call,
+                                           .subject = MU_REVIEW_DRAIN,
+                                           .node = mu_field_text_or(call->request, "node", ""),
+                                           .submit = drain_submit,
+                                           .context = &entry});
     } else {
         entry_encode_and_submit(api, call, &entry);
     }

@@ -34,6 +34,7 @@ struct mu_api_waiter {
     bool is_for_facts; /* The answer is what the first node says. */
     uint32_t source_id; /* The node that is asked for job output; 0: none. */
     uint32_t relay_id;  /* Its executor at that time. */
+    json_t *diagnostics; /* Of the review, masked for the client; or null. */
 };
 
 /* A client that waits for the end of a job. */

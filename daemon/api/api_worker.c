@@ -53,12 +53,19 @@ struct batch {
     int result_fd;
 };
 
+/* The start of a file of results: the offsets of the tasks that count. */
+struct range {
+    size_t start;
+    size_t end;
+};
+
 struct mu_api_workers {
     TAILQ_HEAD(, batch) waiting;
     TAILQ_HEAD(, batch) running;
     struct mu_loop_timer timer;
     struct mu_mapping *results; /* While they are applied. */
     int result_fd;              /* Negative in the daemon. */
+    struct range range;         /* In a worker, as it was last written. */
 };
 
 /* ---- Results: each is a task, its data and its text ----------------------------------- */
@@ -95,8 +102,29 @@ mu_api_worker_run_in_daemon(struct mu_api *api, const struct mu_api_task *task)
     padded_write(fd, task->text, task->text_size);
 }
 
+void
+mu_api_worker_set_fallback(struct mu_api *api)
+{
+    struct range *range = &api->workers->range;
+    const off_t end = lseek(api->workers->result_fd, 0, SEEK_CUR);
+
+    *range = (struct range){range->end, (size_t)end};
+    if (end < 0 || pwrite(api->workers->result_fd, range, sizeof(*range), 0) != sizeof(*range)) {
+        _exit(EXIT_FAILURE);
+    }
+}
+
+/* The end is 0 if the worker has neither finished nor set a fallback. */
+static struct range
+range_read(int fd)
+{
+    struct range range;
+
+    return pread(fd, &range, sizeof(range), 0) == sizeof(range) ? range : (struct range){0};
+}
+
 static bool
-results_apply(struct mu_api *api, int fd)
+results_apply(struct mu_api *api, int fd, struct range range)
 {
     struct mu_mapping *results = mu_mapping_new(fd);
 
@@ -105,7 +133,7 @@ results_apply(struct mu_api *api, int fd)
     }
     mu_arena_reset(&api->scratch);
     api->workers->results = results;
-    for (const char *at = results->data; at && at < results->data + results->size;) {
+    for (const char *at = results->data + range.start; at < results->data + range.end;) {
         struct mu_api_task task;
 
         memcpy(&task, at, sizeof(task));
@@ -212,6 +240,7 @@ on_worker_exit(void *user, int fd, int events)
 {
     struct batch *batch = user;
     struct mu_api *api = batch->api;
+    struct range range;
     int status = -1;
 
     (void)fd;
@@ -221,7 +250,12 @@ on_worker_exit(void *user, int fd, int events)
     }
     TAILQ_REMOVE(&api->workers->running, batch, entry);
     mu_loop_timer_arm(&api->workers->timer, mu_clock_now());
-    if (batch->client && status == 0 && is_authorization_revocable(batch) &&
+    range = range_read(batch->result_fd);
+    if (batch->client && status != 0 && range.end > 0) {
+        mu_log(MU_TRACE_WARNING, "the review of a change by uid %u did not finish: %s", batch->uid,
+               WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "its process failed");
+    }
+    if (batch->client && range.end > 0 && is_authorization_revocable(batch) &&
         batch->config_index != config_index_get(api)) {
         if (!mu_instant_is_due(batch->deadline, mu_clock_now())) {
             batch_close(batch);
@@ -232,11 +266,12 @@ on_worker_exit(void *user, int fd, int events)
         batch_fail(batch, -EAGAIN,
                    "cannot authorize the change: the configuration kept changing for 30 s; try "
                    "again later, or run the command as root");
-    } else if (batch->client && WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM) {
+    } else if (batch->client && range.end == 0 && WIFSIGNALED(status) &&
+               WTERMSIG(status) == SIGALRM) {
         batch_fail(batch, -EIO,
                    "cannot build the response: timed out after 25 s; check the load of this node, "
                    "and the XPath expressions in your roles");
-    } else if (batch->client && (status != 0 || !results_apply(api, batch->result_fd))) {
+    } else if (batch->client && (range.end == 0 || !results_apply(api, batch->result_fd, range))) {
         batch_fail(batch, -EIO,
                    "cannot build the response: the process \"muster-request\" failed; check the "
                    "free memory and the log of this node");
@@ -256,7 +291,10 @@ worker_run(const struct batch *batch)
     api->frozen_ms = api->sight.wall_ms;
     api->host.loop = NULL;
     api->host.observe = NULL;
+    padded_write(batch->result_fd, &api->workers->range, sizeof(struct range));
+    api->workers->range.end = padded_size(sizeof(struct range));
     batch_run(batch);
+    mu_api_worker_set_fallback(api); /* The final results replace any earlier fallback. */
     _exit(EXIT_SUCCESS);
 }
 
@@ -422,6 +460,12 @@ bool
 mu_api_worker_is_available(const struct mu_api *api)
 {
     return api->host.loop != NULL;
+}
+
+bool
+mu_api_worker_is_inside(const struct mu_api *api)
+{
+    return api->workers->result_fd >= 0;
 }
 
 bool

@@ -9,9 +9,10 @@
  * outlast it, such as a response or a submitted change, is a task that it hands back with
  * mu_api_worker_run_in_daemon().
  *
- * Invariants: the tasks of one client run in order. A worker that fails has no effect. The number
- * of workers, their time and the wait for one are bounded, and other users cannot occupy root's
- * workers. A change takes effect only under the configuration that authorized it. */
+ * Invariants: the tasks of one client run in order. A worker that fails has no effect but its
+ * fallback. The number of workers, their time and the wait for one are bounded, and other users
+ * cannot occupy root's workers. A change takes effect only under the configuration that authorized
+ * it. */
 
 #include "base/span.h"
 #include "daemon/api/api.h"
@@ -51,6 +52,13 @@ void mu_api_worker_add_task(struct mu_api *api, const struct mu_api_task *task,
 
 /* Runs 'task' in the daemon: at once, or when the calling worker has finished. */
 void mu_api_worker_run_in_daemon(struct mu_api *api, const struct mu_api_task *task);
+
+/* Returns whether the caller runs in a worker. */
+bool mu_api_worker_is_inside(const struct mu_api *api);
+
+/* In a worker: the tasks that it has handed back since the previous call run only if it dies before
+ * the next call, or before it has finished. */
+void mu_api_worker_set_fallback(struct mu_api *api);
 
 /* Returns whether output for 'client' waits, which later output must not overtake. */
 bool mu_api_worker_has_output(const struct mu_api *api, uint64_t client);

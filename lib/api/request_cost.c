@@ -6,6 +6,7 @@
 
 #include "api/authorize.h"
 #include "api/node_query.h"
+#include "api/review_json.h"
 #include "base/field.h"
 #include "model/names.h"
 
@@ -93,6 +94,9 @@ mu_request_cost_is_cheap(const struct mu_state *state, const struct mu_request_k
     bool is_config_only =
         kind->cost == MU_COST_CLUSTER && json_is_false(json_object_get(request, "status"));
 
+    if (mu_review_json_is_required(request)) {
+        return false;
+    }
     if (!state) {
         return kind->cost != MU_COST_UNKNOWN;
     }
@@ -115,25 +119,6 @@ mu_request_cost_is_cheap(const struct mu_state *state, const struct mu_request_k
     return false;
 }
 
-static int
-config_prevalidate(const struct mu_state *state, struct mu_span xml, struct mu_arena *scratch,
-                   struct mu_errbuf *err)
-{
-    const struct mu_config *config;
-    struct mu_doc *doc;
-    int rc = mu_doc_parse(xml, &doc, err);
-
-    if (rc < 0) {
-        return rc;
-    }
-    rc = mu_config_read_change(scratch, doc, state->config, &config, err);
-    mu_doc_free(doc);
-    if (rc < 0 && err->line > 0) {
-        mu_errbuf_set(err, "line %u: %s", err->line, mu_arena_strdup(scratch, err->text));
-    }
-    return rc;
-}
-
 static bool
 query_has_document(const struct mu_request *change)
 {
@@ -152,9 +137,8 @@ query_has_document(const struct mu_request *change)
 }
 
 int
-mu_request_cost_prevalidate(const struct mu_state *state, json_t *request,
-                            const struct mu_request *change, struct mu_arena *scratch,
-                            struct mu_errbuf *err)
+mu_request_cost_check_fields(json_t *request, const struct mu_request *change,
+                             struct mu_errbuf *err)
 {
     const char *key;
     json_t *value;
@@ -169,7 +153,5 @@ mu_request_cost_prevalidate(const struct mu_state *state, json_t *request,
             return -E2BIG;
         }
     }
-    return state && change->xml.size > state->config_xml.size + CONFIG_SIZE_MAX
-               ? config_prevalidate(state, change->xml, scratch, err)
-               : 0;
+    return 0;
 }

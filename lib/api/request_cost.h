@@ -31,10 +31,9 @@ bool mu_request_cost_is_view_cheap(const struct mu_state *state,
 bool mu_request_cost_is_cheap(const struct mu_state *state, const struct mu_request_kind *kind,
                               const json_t *request);
 
-/* Refuses a large invalid change, which every member would otherwise read in its event loop.
- * 'change' was decoded from 'request'. Returns 0, or a negative errno with a message. */
-MU_NODISCARD int mu_request_cost_prevalidate(const struct mu_state *state, json_t *request,
-                                             const struct mu_request *change,
-                                             struct mu_arena *scratch, struct mu_errbuf *err);
+/* Refuses a change with an overlong field, which every member would otherwise read in its event
+ * loop. 'change' was decoded from 'request'. Returns 0, or -E2BIG with a message. */
+MU_NODISCARD int mu_request_cost_check_fields(json_t *request, const struct mu_request *change,
+                                              struct mu_errbuf *err);
 
 #endif /* MU_API_REQUEST_COST_H */

@@ -73,6 +73,11 @@ bool mu_acl_view_is_item_hidden(const struct mu_acl_view *view, const json_t *it
  * null for a client without restrictions. */
 json_t *mu_acl_view_redact_event_text(const struct mu_acl_view *view, const json_t *event);
 
+/* Returns on 'arena' the UTF-8 'text', which quotes no secret, without hidden names. 'view' is null
+ * for a client without restrictions. */
+const char *mu_acl_view_mask_names(const struct mu_acl_view *view, struct mu_arena *arena,
+                                   const char *text);
+
 /* Returns the readable part of a response or an event, on the heap, or null if there is none. */
 char *mu_acl_view_filter(struct mu_acl_view *view, const char *text, size_t size, bool is_event);
 

@@ -28,13 +28,23 @@ enum { WORD_SIZE_MAX = 256 };
 static size_t
 attribute_prefix_length(const char *text, size_t length)
 {
-    static const char *const prefixes[] = {
-        "fail-count-",           "last-failure-",        "master-",
-        MU_DRAIN_MARK,           MU_DRAIN_MARK_DEMOTED,  MU_DRAIN_MARK_REPLACED,
-        MU_UPDATE_MARK_RETURN,   MU_FAILURE_MARK_SERIES, MU_FAILURE_MARK_STOPS,
-        MU_FAILURE_MARK_DRILL,   MU_OUTSIDE_CHECK_LOST,  MU_OUTSIDE_CHECK_UNKNOWN,
-        MU_OUTSIDE_CHECK_PASSED, MU_REPLICATION_MARKS,   "readable-",
-        "force-promote-",        "archived-"};
+    static const char *const prefixes[] = {"fail-count-",
+                                           "last-failure-",
+                                           "master-",
+                                           MU_DRAIN_MARK,
+                                           MU_DRAIN_MARK_DEMOTED,
+                                           MU_DRAIN_MARK_REPLACED,
+                                           MU_UPDATE_MARK_RETURN,
+                                           MU_FAILURE_MARK_SERIES,
+                                           MU_FAILURE_MARK_STOPS,
+                                           MU_FAILURE_MARK_DRILL,
+                                           MU_OUTSIDE_CHECK_LOST,
+                                           MU_OUTSIDE_CHECK_UNKNOWN,
+                                           MU_OUTSIDE_CHECK_PASSED,
+                                           MU_REPLICATION_MARKS,
+                                           "readable-",
+                                           "force-promote-",
+                                           "archived-"};
 
     for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
         if (length > strlen(prefixes[i]) && strncmp(text, prefixes[i], strlen(prefixes[i])) == 0) {
@@ -190,6 +200,18 @@ text_redact(const struct mu_acl_view *view, const char *key, const char *text, e
     result = json_stringn(clean.data ? clean.data : "", clean.length);
     mu_arena_done(&arena);
     return result;
+}
+
+const char *
+mu_acl_view_mask_names(const struct mu_acl_view *view, struct mu_arena *arena, const char *text)
+{
+    json_auto_t *visible =
+        view && view->cib ? text_redact(view, "text", text, ORIGIN_RESTRICTED) : NULL;
+
+    if (visible) {
+        return mu_arena_strdup(arena, json_string_value(visible));
+    }
+    return !view || view->is_open ? text : "...";
 }
 
 /* Whether an event or a timeline is about a resource that is hidden or deleted. For a deleted

@@ -92,11 +92,11 @@ mu_show_cib_apart(const struct mu_status_context *sight, bool with_status,
     }
     mu_text_buffer_add(&text, "</cib>\n");
     *ret_xml = (struct mu_span){(const unsigned char *)text.data, text.length};
-    return json_pack("{s:s*, s:s, s:o, s:o, s:b, s:{s:I, s:I}}", "cluster",
+    return json_pack("{s:s*, s:s, s:o, s:o, s:b, s:b, s:{s:I, s:I}}", "cluster",
                      sight->cluster_name, "base",
                      mu_show_revision_name(state, scratch, false), "nodes",
                      nodes_build(state), "fencing", mu_show_fencing(sight, scratch),
-                     "has_writers", true, "configuration", "at", (json_int_t)at, "size",
+                     "has_writers", true, "has_review", true, "configuration", "at", (json_int_t)at, "size",
                      (json_int_t)(state->config ? state->config_xml.size : 0));
 }
 

@@ -9,6 +9,7 @@
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -299,6 +300,38 @@ mu_spawn_fork_confined(struct mu_spawn_worker worker)
     worker.options.closes_fds = true;
     worker.options.parent_death_signal = SIGKILL;
     return mu_spawn_fork(&worker);
+}
+
+/* A limit that is lower already stays. */
+static void
+limit_lower(int resource, uint64_t value)
+{
+    struct rlimit limit;
+
+    if (getrlimit((unsigned)resource, &limit) == 0 && value < limit.rlim_cur) {
+        limit.rlim_cur = (rlim_t)value;
+        (void)setrlimit((unsigned)resource, &limit);
+    }
+}
+
+void
+mu_spawn_limit_worker(unsigned cpu_seconds, uint64_t size)
+{
+    const int fd = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+    struct rusage usage = {0};
+    char pages[32] = "";
+
+    (void)getrusage(RUSAGE_SELF, &usage);
+    limit_lower(RLIMIT_CORE, 0);
+    limit_lower(RLIMIT_CPU,
+                (uint64_t)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) + cpu_seconds);
+    if (fd >= 0 && read(fd, pages, sizeof(pages) - 1) > 0) {
+        limit_lower(RLIMIT_AS,
+                    (uint64_t)strtoull(pages, NULL, 10) * (uint64_t)getpagesize() + size);
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
 }
 
 int

@@ -100,6 +100,10 @@ MU_NODISCARD pid_t mu_spawn_fork(const struct mu_spawn_worker *worker);
  * because a worker must not keep its sockets, locks or watchdog open. */
 MU_NODISCARD pid_t mu_spawn_fork_confined(struct mu_spawn_worker worker);
 
+/* Limits the calling worker to so much more CPU time and memory than it has used so far. Past a
+ * limit it is killed or its allocations fail, and it writes no core dump. */
+void mu_spawn_limit_worker(unsigned cpu_seconds, uint64_t size);
+
 /* Reaps a child. After 'timeout_ms' it is killed, with the process group that it
  * leads. Returns the wait status, -ETIMEDOUT or another negative errno. A negative
  * 'pid', the error of a launch, is returned unchanged. */

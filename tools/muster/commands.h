@@ -87,12 +87,6 @@ void mu_muster_options_take(struct mu_tool *tool);
  * names does not run, or was stopped with --force. */
 int mu_muster_delete_run(struct mu_tool *tool, int argc, char **argv, mu_tool_function *statement);
 
-/* Judges a change that replaces much at once. One that leaves no service in the
- * configuration while some run comes from an empty or damaged file: it is
- * refused without --force. Of fewer that go while they run, it warns. Returns
- * an exit code. */
-MU_NODISCARD int mu_muster_delete_guard(struct mu_cib_edit *edit);
-
 /* The refusal of a command that cannot act on a file. */
 #define MU_MUSTER_LIVE_ONLY \
     "this command acts on the live cluster; omit --file and --shadow, " \

@@ -8,89 +8,18 @@
 #include <sys/stat.h>
 
 #include "base/text.h"
-#include "base/value.h"
-#include "base/vec.h"
-#include "doc/doc.h"
+#include "crm/agent_metadata.h"
 #include "model/hook.h"
 #include "model/names.h"
 #include "sys/pcmk_command.h"
 #include "tools/common/agent/agents.h"
 #include "tools/common/cli/tool.h"
-#include "tools/common/config/xml.h"
 
 struct mu_agent_rules_answer {
     struct mu_agent_rules_answer *next;
     const char *name;                    /* CLASS:PROVIDER:TYPE */
     const struct mu_verify_agent *agent; /* Null: there is none. */
 };
-
-/* Tells whether the cluster itself says this to a fence agent. */
-static bool
-is_supplied(const char *name)
-{
-    return strcmp(name, "plug") == 0 || strcmp(name, "port") == 0 ||
-           strcmp(name, "nodename") == 0 || strcmp(name, "action") == 0;
-}
-
-static void
-parameters_read(struct mu_arena *arena, const struct mu_doc_element *root,
-                bool is_fence, struct mu_verify_agent *agent)
-{
-    MU_VEC(struct mu_verify_parameter) parameters = {0};
-
-    MU_DOC_FOREACH_NAMED(item, mu_doc_first_named(root, "parameters"), "parameter") {
-        const struct mu_doc_element *content =
-            mu_doc_first_named(item, "content");
-        const char *name = mu_doc_get(item, "name");
-        const char *value = mu_doc_get(content, "default");
-        const char *old_name = mu_doc_get(item, "obsoletes");
-        MU_VEC(const char *) options = {0};
-
-        MU_DOC_FOREACH_NAMED(option, content, "option") {
-            *mu_vec_add(arena, &options) =
-                mu_arena_strdup(arena, mu_doc_get_or(option, "value", ""));
-        }
-        if (name) {
-            *mu_vec_add(arena, &parameters) = (struct mu_verify_parameter){
-                .name = mu_arena_strdup(arena, name),
-                .old_name = old_name ? mu_arena_strdup(arena, old_name) : NULL,
-                .type = mu_arena_strdup(arena, mu_doc_get(content, "type")),
-                .options = options.items,
-                .options_count = options.count,
-                /* What has a default need not be given, nor a name of old. */
-                .is_required = mu_value_bool(mu_doc_get(item, "required"), false) &&
-                               !mu_value_bool(mu_doc_get(item, "deprecated"), false) &&
-                               (!value || !*value) && !(is_fence && is_supplied(name)),
-                .is_unique = mu_value_bool(mu_doc_get(item, "unique"), false) ||
-                             mu_doc_get(item, "unique-group"),
-            };
-        }
-    }
-    agent->parameters = parameters.items;
-    agent->parameters_count = parameters.count;
-}
-
-static void
-actions_read(struct mu_arena *arena, const struct mu_doc_element *root,
-             struct mu_verify_agent *agent)
-{
-    MU_VEC(struct mu_verify_action) actions = {0};
-
-    MU_DOC_FOREACH_NAMED(item, mu_doc_first_named(root, "actions"), "action") {
-        const char *name = mu_doc_get(item, "name");
-
-        agent->is_automatic |= mu_value_bool(mu_doc_get(item, "automatic"), false);
-        if (name) {
-            *mu_vec_add(arena, &actions) = (struct mu_verify_action){
-                .name = mu_arena_strdup(arena, name),
-                .timeout = mu_arena_strdup(arena, mu_doc_get(item, "timeout")),
-                .depth = mu_arena_strdup(arena, mu_doc_get(item, "depth")),
-            };
-        }
-    }
-    agent->actions = actions.items;
-    agent->actions_count = actions.count;
-}
 
 /* Tells whether dlm_controld asks this cluster for fencing: by what it calls if
  * nothing is said, or by what its file says. */
@@ -155,7 +84,6 @@ agent_ask(const struct mu_agent_rules *rules, const struct mu_agents_name *name)
     static const struct mu_verify_agent service = {0};
     struct mu_arena *arena = rules->arena;
     struct mu_verify_agent *agent;
-    MU_XML_AUTO struct mu_doc *doc = NULL;
     size_t size = 0;
     char *xml = NULL;
 
@@ -164,15 +92,14 @@ agent_ask(const struct mu_agent_rules *rules, const struct mu_agents_name *name)
                    ? &service
                    : NULL;
     }
-    if (mu_agents_metadata(arena, name, &xml, &size, NULL) < 0 ||
-        mu_doc_parse(mu_tool_span(xml, size), &doc, NULL) < 0) {
+    if (mu_agents_metadata(arena, name, &xml, &size, NULL) < 0) {
         return NULL;
     }
-    agent = mu_arena_new(arena, struct mu_verify_agent, 1);
-    parameters_read(arena, mu_doc_root(doc),
-                    strcmp(name->class_name, "stonith") == 0, agent);
-    actions_read(arena, mu_doc_root(doc), agent);
-    agent->lack = mu_agent_rules_find_lack(rules, name->provider, name->type);
+    agent = mu_agent_metadata_parse(arena, mu_tool_span(xml, size),
+                                    strcmp(name->class_name, "stonith") == 0);
+    if (agent) {
+        agent->lack = mu_agent_rules_find_lack(rules, name->provider, name->type);
+    }
     return agent;
 }
 

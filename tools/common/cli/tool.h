@@ -68,6 +68,7 @@ struct mu_tool {
     bool has_version;    /* --version */
     bool is_quiet;       /* -q: results only, no remarks. */
     bool is_peer;        /* A command of Pacemaker's, which programs call. */
+    bool is_reviewed;    /* The edit is a step of a drain, whose preview has its own review. */
     bool is_refused;     /* Set when the daemon refuses this user. */
     bool is_partial;     /* Set when ACLs hide a part of the cluster's CIB. */
     bool is_status_hidden; /* Set when that part includes status that a plan needs. */
@@ -80,6 +81,7 @@ struct mu_tool {
     bool is_unsorted;      /* Objects in the order of the configuration. */
     bool is_ascii;         /* Symbols of one byte only. */
     MU_VEC(struct mu_tool_given) given; /* Options; see arguments.h. */
+    MU_VEC(const char *) findings; /* The texts that client/review.h has presented. */
     struct mu_arena arena; /* For texts; released when the process ends. */
 };
 

@@ -161,7 +161,10 @@ read_answer(struct mu_tool *tool, json_t *json, struct mu_client_answer *answer)
 
     if (error) {
         const char *said = mu_field_text(error, "text");
+        char *findings = json_dumps(json_object_get(error, "diagnostics"), JSON_COMPACT);
 
+        answer->diagnostics = mu_arena_strdup(&tool->arena, findings);
+        free(findings);
         answer->error = (int)mu_field_number(error, "code");
         tool->is_refused = answer->error == -EACCES || answer->error == -EPERM;
         answer->text = mu_arena_strdup(&tool->arena, said ? said : "refused");
@@ -227,20 +230,27 @@ mu_client_try_status(void)
     return mu_client_try("status");
 }
 
-json_t *
-mu_client_exchange(json_t *request)
+int
+mu_client_exchange_within(json_t *request, int64_t timeout_ms, json_t **ret_response)
 {
     struct mu_connection *ipc = NULL;
     struct mu_errbuf err = {0};
-    json_t *answer = NULL;
+    int error = mu_connection_open(NULL, timeout_ms, &ipc, &err);
 
-    if (mu_connection_open(NULL, TIMEOUT_MS, &ipc, &err) < 0 ||
-        mu_connection_request_json(ipc, request, TIMEOUT_MS, &answer, &err) < 0) {
-        answer = NULL;
+    if (error == 0) {
+        error = mu_connection_request_json(ipc, request, timeout_ms, ret_response, &err);
     }
     mu_connection_close(ipc);
     json_decref(request);
-    return answer;
+    return error;
+}
+
+json_t *
+mu_client_exchange(json_t *request)
+{
+    json_t *answer = NULL;
+
+    return mu_client_exchange_within(request, TIMEOUT_MS, &answer) < 0 ? NULL : answer;
 }
 
 json_t *

@@ -21,6 +21,7 @@ struct mu_client_answer {
     json_t *result;     /* A new reference on MU_TOOL_OK, else null. */
     int error;          /* Refused: negative errno of the daemon. */
     const char *text;   /* Refused: why, on the tool's arena. */
+    const char *diagnostics; /* Refused by the review: its findings as JSON, there too. */
 };
 
 /* Asks 'request', whose reference is taken, and waits at most the tool's
@@ -48,6 +49,10 @@ json_t *mu_client_try_request(json_t *request);
 
 /* The same, but returns the whole response, which can be an error. */
 json_t *mu_client_exchange(json_t *request);
+
+/* The same with a timeout. Returns 0, or the negative errno of the connection. */
+MU_NODISCARD int mu_client_exchange_within(json_t *request, int64_t timeout_ms,
+                                           json_t **ret_response);
 
 /* Fails if the user named a file, so that an answer of the cluster is never taken
  * for that of the file. Every connection that is opened here checks this. A shadow

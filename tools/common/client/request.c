@@ -3,7 +3,7 @@
 
 #include "tools/common/cli/error.h"
 #include "tools/common/client/client.h"
-#include "tools/common/preview/no_primary.h"
+#include "tools/common/client/review.h"
 #include "tools/common/preview/request_preview.h"
 
 int
@@ -22,7 +22,8 @@ mu_request_send(struct mu_tool *tool, const char *name, const char *const *pairs
             (void)json_object_set_new(request, pairs[0], json_string(pairs[1]));
         }
     }
-    code = mu_no_primary_check_request(tool, request);
+    /* Agents wait for Pacemaker's commands, which would print no finding. */
+    code = tool->is_peer ? MU_TOOL_OK : mu_review_check_request(tool, request, NULL);
     if (code || tool->is_dry_run) {
         return code ? code : mu_request_preview_show(tool, request);
     }
@@ -31,6 +32,7 @@ mu_request_send(struct mu_tool *tool, const char *name, const char *const *pairs
     if (code) {
         return code;
     }
+    (void)json_object_del(result, "diagnostics"); /* They were presented above. */
     (void)mu_tool_answer(tool, result);
     return MU_TOOL_OK;
 }

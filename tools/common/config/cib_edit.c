@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "api/review_json.h"
 #include "base/digest.h"
 #include "base/limits.h"
 #include "base/overlap.h"
@@ -18,6 +19,7 @@
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/client/client.h"
+#include "tools/common/client/review.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/common/config/cib_facts.h"
 #include "tools/common/config/cib_file.h"
@@ -25,7 +27,6 @@
 #include "tools/common/config/precondition.h"
 #include "tools/common/config/validate.h"
 #include "tools/common/config/xml.h"
-#include "tools/common/preview/no_primary.h"
 #include "tools/common/preview/preview.h"
 
 /* The daemon gives up before that and says why. */
@@ -150,6 +151,7 @@ open_cluster(struct mu_tool *tool, bool with_status, struct mu_cib_edit *edit)
     edit->base = mu_arena_strdup(&tool->arena, mu_field_text(result, "base"));
     edit->has_status = with_status;
     edit->has_writers = mu_field_is_true(result, "has_writers");
+    edit->has_review = mu_field_is_true(result, "has_review");
     tool->is_partial = mu_field_is_true(result, "partial");
     tool->is_status_hidden = mu_field_is_true(result, "status_hidden");
     edit->in_force = in_force_find(json_object_get(result, "configuration"),
@@ -406,14 +408,13 @@ check_nodes_count(struct mu_cib_edit *edit, bool is_members_only)
                         is_members_only ? " as Corosync members" : "");
 }
 
-/* What is written must be readable again, and must fit a cluster. */
+/* What is written must be readable again. */
 static int
 check_limits(struct mu_cib_edit *edit)
 {
     struct mu_text_buffer text;
     struct mu_errbuf err = {0};
     struct mu_doc *doc;
-    int code;
 
     mu_text_buffer_init(&text, &edit->tool->arena);
     mu_doc_write_file(edit->doc, &text);
@@ -424,8 +425,7 @@ check_limits(struct mu_cib_edit *edit)
                             err.text);
     }
     mu_doc_free(doc);
-    code = check_nodes_count(edit, false);
-    return code ? code : check_nodes_count(edit, true);
+    return MU_TOOL_OK;
 }
 
 static int
@@ -526,8 +526,8 @@ mu_cib_edit_restore_mode(void)
     return mu_text_equal_or_null(mode, "1") ? MU_CIB_EDIT_RESTORE : MU_CIB_EDIT_NO_RESTORE;
 }
 
-static enum mu_change_source
-source_of(const struct mu_cib_edit *edit)
+enum mu_change_source
+mu_cib_edit_get_source(const struct mu_cib_edit *edit)
 {
     if (edit->source != MU_SOURCE_EXTERNAL) {
         return edit->source;
@@ -541,30 +541,41 @@ source_of(const struct mu_cib_edit *edit)
     return edit->is_replacement || isatty(STDIN_FILENO) ? MU_SOURCE_TERMINAL : MU_SOURCE_EXTERNAL;
 }
 
-static bool
-is_restore(const struct mu_cib_edit *edit)
+bool
+mu_cib_edit_is_restore(const struct mu_cib_edit *edit)
 {
     return edit->is_restore || mu_cib_edit_restore_mode() != MU_CIB_EDIT_NO_RESTORE;
 }
 
-static int
-change_ask(const struct mu_cib_edit *edit, struct mu_connection *ipc, struct mu_span text,
-           bool is_whole, struct mu_client_answer *answer)
+static json_t *
+change_make(const struct mu_cib_edit *edit, struct mu_span text, bool is_whole)
 {
     json_t *request = request_make(edit, text, is_whole);
 
-    /* Only if it is needed: release 0.2 refuses the field. */
-    if (is_restore(edit) &&
-        mu_validate_find_schedule_fault(edit->tool, mu_cib_edit_before(edit), edit->doc).message) {
+    if (mu_cib_edit_is_restore(edit)) {
         (void)json_object_set_new(request, "restore", json_true());
     }
     if (edit->has_writers) {
-        (void)json_object_set_new(request, "source",
-                                  json_string(mu_writers_source_name(source_of(edit))));
+        (void)json_object_set_new(
+            request, "source", json_string(mu_writers_source_name(mu_cib_edit_get_source(edit))));
+    }
+    return request;
+}
+
+static int
+change_ask(const struct mu_cib_edit *edit, struct mu_span text, bool is_whole, bool is_confirmed,
+           struct mu_client_answer *answer)
+{
+    struct mu_review_options options = mu_review_options_for_edit(edit);
+    json_t *request = change_make(edit, text, is_whole);
+
+    options.can_ask &= !is_confirmed;
+    if (edit->has_review) {
+        (void)json_object_set_new(request, "review", mu_review_json_write_options(&options));
     }
     mu_client_sign(edit->tool, request);
     *answer = (struct mu_client_answer){.takes_refusal = true};
-    return mu_client_ask_on(edit->tool, ipc, request, COMMIT_MS, answer);
+    return mu_client_call(edit->tool, request, COMMIT_MS, answer);
 }
 
 static struct mu_span
@@ -595,29 +606,53 @@ preview(const struct mu_cib_edit *edit)
     return code ? code : mu_preview_show(edit);
 }
 
+/* Sends the change, and again if the user has confirmed the findings of its review. */
+static int
+change_submit(const struct mu_cib_edit *edit, struct mu_client_answer *answer)
+{
+    const struct mu_span text = configuration_write(edit);
+    json_auto_t *findings = NULL;
+    int code = change_ask(edit, text, edit->in_force.size == 0, false, answer);
+
+    if (answer->error == -EBADMSG && !answer->diagnostics && edit->in_force.size > 0) {
+        code = change_ask(edit, text, true, false, answer); /* It sees another text. */
+    }
+    findings = answer->diagnostics ? json_loads(answer->diagnostics, 0, NULL) : NULL;
+    if (mu_review_present(edit->tool, findings)) {
+        *answer = (struct mu_client_answer){0};
+        return MU_TOOL_FAILED;
+    }
+    if (findings && answer->error == -ECANCELED) {
+        code = change_ask(edit, text, true, true, answer);
+    }
+    return code ? code : mu_review_take_findings(edit->tool, answer->result);
+}
+
+/* Checks what the daemon checks too, with messages that refer to the user's input. */
+static int
+check_text(struct mu_cib_edit *edit)
+{
+    int code = validate(edit->tool, "refused", edit->doc,
+                        edit->base ? mu_cib_edit_before(edit) : (struct mu_span){0});
+
+    return code ? code : check_limits(edit);
+}
+
 static int
 commit_cluster(struct mu_cib_edit *edit)
 {
     struct mu_tool *tool = edit->tool;
     struct mu_client_answer answer;
-    struct mu_connection *ipc;
-    struct mu_span whole;
-    int code = mu_client_open(tool, &ipc);
+    int code = change_submit(edit, &answer);
 
-    if (code) {
-        return code;
-    }
-    whole = configuration_write(edit);
-    code = change_ask(edit, ipc, whole, edit->in_force.size == 0, &answer);
-    if (code == MU_TOOL_FAILED && answer.error == -EBADMSG && edit->in_force.size > 0) {
-        code = change_ask(edit, ipc, whole, true, &answer); /* It sees another text. */
-    }
-    mu_connection_close(ipc);
     if (code == MU_TOOL_FAILED && answer.error == -ESTALE) {
         edit->was_refused = true;
         return code;
     }
     if (code == MU_TOOL_FAILED && answer.text) {
+        if (edit->has_review && answer.error != -ETIMEDOUT && check_text(edit)) {
+            return code;
+        }
         code = mu_tool_fail(tool, "%s", answer.text);
         return tool->is_peer && tool->is_refused ? (int)MU_CIB_FILE_DENIED : code;
     }
@@ -647,21 +682,38 @@ mu_cib_edit_report_unchanged(const struct mu_cib_edit *edit)
     }
 }
 
+static int
+check_before_commit(struct mu_cib_edit *edit)
+{
+    struct mu_tool *tool = edit->tool;
+    const bool is_local = !edit->has_review || tool->draft;
+    json_auto_t *change = NULL;
+    int code = check_nodes_count(edit, false);
+
+    code = code ? code : check_nodes_count(edit, true);
+    if (code || (!is_local && (!tool->is_dry_run || tool->is_reviewed))) {
+        return code;
+    }
+    code = check_text(edit);
+    if (code || is_local) {
+        return code ? code : mu_review_check_locally(edit);
+    }
+    change = change_make(edit, configuration_write(edit), true);
+    return mu_review_check_request(tool, change, edit);
+}
+
 int
 mu_cib_edit_commit(struct mu_cib_edit *edit)
 {
     struct mu_tool *tool = edit->tool;
     int code = mu_precondition_check_revision(edit);
 
-    if (!code && !is_restore(edit)) {
-        code = mu_validate_schedules(tool, mu_cib_edit_before(edit), edit->doc);
-        code = code ? code : mu_validate_agent_values(tool, mu_cib_edit_before(edit), edit->doc);
-    }
     if (code) {
         return code;
     }
     if (edit->stored) {
-        return mu_cib_file_commit(edit);
+        code = mu_review_check_locally(edit);
+        return code ? code : mu_cib_file_commit(edit);
     }
     mu_cib_facts_remove(edit);
     if (!mu_cib_edit_has_changed(edit)) {
@@ -669,14 +721,7 @@ mu_cib_edit_commit(struct mu_cib_edit *edit)
         mu_tool_say(tool, "nothing to change");
         return MU_TOOL_OK;
     }
-    code = validate(tool, "refused", edit->doc,
-                    edit->base ? mu_cib_edit_before(edit) : (struct mu_span){0});
-    if (!code) {
-        code = check_limits(edit);
-    }
-    if (!code) {
-        code = mu_no_primary_check_config(tool, edit->doc);
-    }
+    code = check_before_commit(edit);
     if (code) {
         return code;
     }

@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "doc/doc.h"
 #include "model/writers.h"
+#include "review/review.h"
 #include "tools/common/cli/tool.h"
 
 /* Which counter a commit advances: by default, that of what has changed. */
@@ -43,6 +44,8 @@ struct mu_cib_edit {
     bool is_whole;    /* The change erases or replaces without naming the entries. */
     bool is_replacement; /* "cibadmin --replace"; see also mu_cib_access_allows_change(). */
     bool has_writers; /* The daemon supports the request "writers" and the field "source". */
+    bool has_review;  /* The daemon reviews changes. */
+    struct mu_review_options review; /* What differs from an ordinary command. */
     enum mu_change_source source; /* By default, it follows from the program. */
     const char *revision; /* That a commit to the cluster has made, or null. */
     struct mu_doc *facts; /* What cib_facts.h added to 'doc', or null. */
@@ -61,6 +64,12 @@ enum mu_cib_edit_restore {
 
 /* Returns whether "muster cluster restore" runs this command, which it always gives --force. */
 enum mu_cib_edit_restore mu_cib_edit_restore_mode(void);
+
+/* Returns whether 'edit' brings back a configuration that was in force before. */
+bool mu_cib_edit_is_restore(const struct mu_cib_edit *edit);
+
+/* Returns what the daemon is told about the writer. */
+enum mu_change_source mu_cib_edit_get_source(const struct mu_cib_edit *edit);
 
 /* A <cib> that holds nothing. */
 extern const char mu_cib_edit_empty[];

@@ -5,9 +5,7 @@
 
 #include "base/index.h"
 #include "base/text.h"
-#include "crm/agent_check.h"
 #include "crm/verify.h"
-#include "job/schedule_config.h"
 #include "sys/nss.h"
 #include "sys/zone.h"
 #include "tools/common/agent/agents.h"
@@ -183,71 +181,4 @@ mu_validate_warn_roles(struct mu_tool *tool, const struct mu_doc *before,
 {
     new_diagnostics_warn(tool, (struct mu_validate_options){.roles = MU_VERIFY_ROLES_ONLY}, before,
                          after);
-}
-
-struct mu_diagnostic
-mu_validate_find_schedule_fault(struct mu_tool *tool, struct mu_span before,
-                                const struct mu_doc *after)
-{
-    struct mu_errbuf err = {.text = ""};
-    const struct mu_schedule_reader reader = {
-        .arena = &tool->arena, .zones = &mu_zone_database, .err = &err};
-    const struct mu_config *former = NULL;
-    const struct mu_config *config;
-    MU_XML_AUTO struct mu_doc *doc = NULL;
-
-    if (!mu_xml_search(mu_doc_root(after), NULL, "type", "schedule") ||
-        mu_config_read(&tool->arena, after, MU_CONFIG_LENIENT, &config, NULL) < 0 ||
-        mu_schedule_config_check_change(&reader, config, NULL) == 0) {
-        return (struct mu_diagnostic){0};
-    }
-    if (mu_doc_parse(before, &doc, NULL) < 0 ||
-        mu_config_read(&tool->arena, doc, MU_CONFIG_LENIENT, &former, NULL) < 0) {
-        former = NULL;
-    }
-    return mu_schedule_config_check_change(&reader, config, former) < 0
-               ? (struct mu_diagnostic){.field = err.field,
-                                        .message = mu_arena_strdup(&tool->arena, err.text)}
-               : (struct mu_diagnostic){0};
-}
-
-int
-mu_validate_schedules(struct mu_tool *tool, struct mu_span before, const struct mu_doc *after)
-{
-    const struct mu_diagnostic fault = mu_validate_find_schedule_fault(tool, before, after);
-
-    return fault.message ? mu_tool_reject(tool, MU_TOOL_FAILED, fault.field,
-                                          "%s; nothing was changed", fault.message)
-                         : MU_TOOL_OK;
-}
-
-int
-mu_validate_agent_values(struct mu_tool *tool, struct mu_span before, const struct mu_doc *after)
-{
-    struct mu_agent_rules rules = {.arena = &tool->arena};
-    const struct mu_verify_options options = {.agent = mu_agent_rules_find, .context = &rules};
-    const struct mu_config *former;
-    const struct mu_config *config;
-    MU_XML_AUTO struct mu_doc *doc = NULL;
-    struct mu_report report;
-
-    if (tool->is_forced ||
-        !mu_xml_search(mu_doc_root(after), NULL, "provider", MU_AGENT_CHECK_PROVIDER) ||
-        mu_config_read(&tool->arena, after, MU_CONFIG_LENIENT, &config, NULL) < 0) {
-        return MU_TOOL_OK;
-    }
-    if (mu_doc_parse(before, &doc, NULL) < 0 ||
-        mu_config_read(&tool->arena, doc, MU_CONFIG_LENIENT, &former, NULL) < 0) {
-        former = NULL;
-    }
-    mu_report_init(&report, &tool->arena);
-    for (uint32_t i = 0; i < config->resources_count; i++) {
-        mu_agent_check_values(config, i, former, &options, &report);
-    }
-    if (report.count == 0) {
-        return MU_TOOL_OK;
-    }
-    mu_diagnostic_add(tool, &report.items[0]);
-    return mu_tool_fail(tool, "%s; nothing was changed (use --force to override)",
-                        report.items[0].message);
 }

@@ -52,17 +52,4 @@ enum mu_verify_roles mu_validate_role_check_mode(const struct mu_tool *tool);
 void mu_validate_warn_roles(struct mu_tool *tool, const struct mu_doc *before,
                             const struct mu_doc *after);
 
-/* Refuses an unforced change that adds a value which mu_agent_check_values() reports. */
-MU_NODISCARD int mu_validate_agent_values(struct mu_tool *tool, struct mu_span before,
-                                          const struct mu_doc *after);
-
-/* Refuses a change that gives a schedule an invalid value, as the daemon would; 'before' is the
- * text of the CIB. Returns an exit code. */
-MU_NODISCARD int mu_validate_schedules(struct mu_tool *tool, struct mu_span before,
-                                       const struct mu_doc *after);
-
-/* The same without printing: returns the refusal, whose message is null if there is none. */
-struct mu_diagnostic mu_validate_find_schedule_fault(struct mu_tool *tool, struct mu_span before,
-                                                     const struct mu_doc *after);
-
 #endif /* MU_TOOLS_COMMON_VALIDATE_H */

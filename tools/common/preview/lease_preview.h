@@ -14,7 +14,4 @@
 const char *mu_lease_preview_change(struct mu_tool *tool, struct mu_span before,
                                     const struct mu_snapshot *after);
 
-/* For the stop of this node. Null also if the daemon does not answer. */
-const char *mu_lease_preview_node_stop(struct mu_tool *tool);
-
 #endif /* MU_TOOLS_COMMON_LEASE_PREVIEW_H */

@@ -17,8 +17,7 @@
 #include "tools/common/client/client.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/common/host/local_daemon.h"
-#include "tools/common/preview/lease_preview.h"
-#include "tools/common/preview/no_primary.h"
+#include "tools/common/client/review.h"
 #include "tools/muster/commands.h"
 
 enum { STARTUP_MS = 60000, PAUSE_US = 200000, FETCH_MS = 2000, STATE_SIZE_MAX = 64 };
@@ -102,6 +101,21 @@ pacemaker_check(struct mu_tool *tool, const char *verb, const char *unit, const 
                         other);
 }
 
+/* A daemon that does not run moves nothing. */
+static int
+shutdown_review(struct mu_tool *tool)
+{
+    json_auto_t *nodes = NULL;
+    int error = mu_client_exchange_within(json_pack("{s:s}", "request", "nodes"), FETCH_MS, &nodes);
+    const char *local = mu_field_text(json_object_get(nodes, "result"), "local");
+
+    if (error == -ETIMEDOUT) {
+        mu_tool_warn(tool, "cannot review the effects of the shutdown: musterd did not respond; "
+                           "check \"muster status\" on another node");
+    }
+    return local ? mu_review_check_departure(tool, MU_REVIEW_SHUTDOWN, local) : MU_TOOL_OK;
+}
+
 static int
 service_control(struct mu_tool *tool, int argc, char **argv)
 {
@@ -126,7 +140,7 @@ service_control(struct mu_tool *tool, int argc, char **argv)
     }
     if (!code && is_leaving) {
         block_warn(tool);
-        code = mu_no_primary_check_shutdown(tool);
+        code = shutdown_review(tool);
     }
     if (code) {
         return code;
@@ -135,14 +149,7 @@ service_control(struct mu_tool *tool, int argc, char **argv)
         mu_result_set_changed(tool, !is_done_already(tool, verb, unit));
     }
     if (tool->is_dry_run) {
-        const char *consequence = strcmp(verb, "stop") == 0 && !mu_local_daemon_is_remote()
-                                      ? mu_lease_preview_node_stop(tool)
-                                      : NULL;
-
         mu_output_format("systemctl %s %s\n", verb, unit);
-        if (consequence) {
-            mu_tool_warn(tool, "%s", consequence);
-        }
         return MU_TOOL_OK;
     }
     if (mu_spawn_run(&(struct mu_spawn){.argv = systemctl}, MU_SPAWN_NO_TIMEOUT) != 0) {

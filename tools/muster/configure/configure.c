@@ -23,6 +23,7 @@
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/result.h"
+#include "tools/common/client/review.h"
 #include "tools/common/config/initial_defaults.h"
 #include "tools/common/config/cib_facts.h"
 #include "tools/common/config/validate.h"
@@ -40,6 +41,7 @@ struct typed {
     const char *name;  /* The word behind it, or null. */
     const char *thing; /* Where the text is from; null: the command line. */
     const char *text;
+    const char *removed; /* The arguments of delete or rename, or null. */
     bool is_changed; /* Set only for a JSON result. */
 };
 
@@ -114,7 +116,7 @@ verify_typed(struct mu_cib_edit *edit, const struct typed *typed)
     if (kind == MU_KIND_NONE || kind == MU_KIND_NODE || !name) {
         return MU_TOOL_OK;
     }
-    if (mu_validate_schedules(tool, mu_cib_edit_before(edit), edit->doc)) {
+    if (mu_review_check_values(edit)) {
         return MU_TOOL_FAILED; /* Here, because --force does not override it. */
     }
     mu_accounts_warn_new(tool, mu_cib_edit_before(edit), edit->doc);
@@ -154,12 +156,14 @@ change_typed(struct mu_cib_edit *edit, void *context)
                                          strlen(typed->text), &options);
 
     edit->is_whole = strcmp(typed->keyword, "erase") == 0;
+    edit->review = (struct mu_review_options){.entrance = MU_ENTRANCE_FILE, .objects = typed->removed};
     if (!code && mu_names_is_among(typed->keyword, "delete rm rename erase modgroup")) {
-        code = mu_declare_check_removal(edit);
+        edit->review.entrance = MU_ENTRANCE_REMOVAL;
+        code = mu_declare_mark_removal(edit);
     }
     code = code ? code : verify_typed(edit, typed);
     typed->is_changed = edit->tool->is_json && mu_cib_edit_has_changed(edit);
-    return code ? code : mu_muster_delete_guard(edit);
+    return code;
 }
 
 static int
@@ -177,6 +181,9 @@ run_statement(struct mu_tool *tool, int argc, char **argv)
     typed.name = argc > 1 ? argv[1] : NULL;
     typed.text = mu_lexer_join(
         &tool->arena, (const char *const *)(uintptr_t)argv, (size_t)argc);
+    if (argc > 1 && mu_tool_is_one_of(typed.keyword, "delete rename")) {
+        typed.removed = typed.text + strlen(typed.keyword) + 1;
+    }
     code = mu_cib_edit_run(tool, change_typed, &typed);
     if (!code) {
         mu_result_set_changed(tool, typed.is_changed);
@@ -517,7 +524,8 @@ mu_muster_configure_put(struct mu_cib_edit *edit, const char *thing,
         mu_muster_configure_warn(edit);
         warn_of_loss(edit, thing);
     }
-    return code ? code : mu_muster_delete_guard(edit);
+    edit->review.entrance = MU_ENTRANCE_FILE;
+    return code;
 }
 
 void

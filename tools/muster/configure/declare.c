@@ -241,16 +241,15 @@ mu_declare_preserve_on_load(struct mu_cib_edit *edit, struct mu_span text,
 }
 
 int
-mu_declare_check_removal(struct mu_cib_edit *edit)
+mu_declare_mark_removal(struct mu_cib_edit *edit)
 {
     struct mu_tool *tool = edit->tool;
     struct mu_preserve preserve = {.scope = MU_PRESERVE_NAMED};
     mu_preserve_findings findings = {0};
     MU_XML_AUTO struct mu_doc *current = NULL;
-    const char *refusal;
     int code;
 
-    if (!must_preserve_others_values(tool) ||
+    if (!(tool->draft || tool->shadow) || !must_preserve_others_values(tool) ||
         mu_doc_parse(mu_cib_edit_before(edit), &current, NULL)) {
         return MU_TOOL_OK;
     }
@@ -261,12 +260,8 @@ mu_declare_check_removal(struct mu_cib_edit *edit)
         findings = mu_preserve_merge_into_proposal(&tool->arena, &preserve);
         mu_doc_free(preserve.proposed);
     }
-    if (tool->draft || tool->shadow) {
-        edit->is_whole |= findings.count > 0; /* The resource can be back before the commit. */
-        return code;
-    }
-    refusal = findings_print(edit, &findings, true);
-    return refusal && !tool->is_forced ? mu_diagnostic_refuse(tool, refusal, true) : code;
+    edit->is_whole |= findings.count > 0;
+    return code;
 }
 
 int

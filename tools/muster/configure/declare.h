@@ -19,9 +19,10 @@ MU_NODISCARD int mu_declare_preserve_on_replace(struct mu_cib_edit *edit,
 MU_NODISCARD int mu_declare_preserve_on_load(struct mu_cib_edit *edit, struct mu_span text,
                                              enum mu_preserve_mode mode, bool is_whole);
 
-/* Call it after objects have been deleted, renamed or erased. Without --force, it refuses a
- * change that discards an agent's value with a resource. Returns an exit code. */
-MU_NODISCARD int mu_declare_check_removal(struct mu_cib_edit *edit);
+/* Call it after objects have been deleted, renamed or erased. A draft that discards an agent's
+ * value with a resource is committed like a file, because the resource can be back by then.
+ * Returns an exit code. */
+MU_NODISCARD int mu_declare_mark_removal(struct mu_cib_edit *edit);
 
 /* Brings the overrides and agents' values in both versions of a draft up to date with
  * 'edit->doc', so that a merge neither reverts them nor finds a conflict. If 'edit->is_whole',

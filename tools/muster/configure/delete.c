@@ -1,21 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Delete and rename of what runs. The cluster would have to stop it without
  * knowing its parameters, and under another name it would start it beside
- * itself: so it is refused, or stopped first with --force. */
+ * itself: so the review refuses it, and --force stops it first. */
 
 #include <string.h>
 
-#include "base/index.h"
 #include "base/text.h"
 #include "crm/edit.h"
-#include "tools/common/cli/arguments.h"
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/client/live.h"
-#include "tools/common/config/xml.h"
 #include "tools/muster/commands.h"
 
-enum { STOP_WAIT_MS = 600000, IDS_COUNT_MAX = 128, NAMES_COUNT_MAX = 5 };
+enum { STOP_WAIT_MS = 600000, IDS_COUNT_MAX = 128 };
 
 /* Running primitives, and what they were told to be before. */
 struct running {
@@ -51,25 +48,17 @@ find_running(struct mu_tool *tool, int argc, char **argv,
     json_auto_t *status = NULL;
     int code = mu_live_status(tool, &status);
 
+    /* Nothing stops while planning is suspended, and the deletion can be what ends that. */
+    if (mu_field_find(json_object_get(status, "problems"), "code",
+                      mu_diagnostic_code_name(MU_CODE_PLANNING))) {
+        return code;
+    }
     for (int i = 1; i < last && !code; i++) {
         if (running->count < IDS_COUNT_MAX && is_active(status, argv[i])) {
             running->ids[running->count++] = argv[i];
         }
     }
     return code;
-}
-
-static int
-refuse(struct mu_tool *tool, const struct running *running)
-{
-    return mu_diagnostic_refuse(
-        tool,
-        mu_text_make(&tool->arena,
-                     "resource \"%s\"%s running; run \"muster resource stop %s\" first, or use "
-                     "--force to stop %s automatically",
-                     running->ids[0], running->count > 1 ? " and others are" : " is",
-                     running->ids[0], running->count > 1 ? "them" : "it"),
-        true);
 }
 
 static int
@@ -175,17 +164,12 @@ mu_muster_delete_run(struct mu_tool *tool, int argc, char **argv,
 {
     struct running running = {0};
     bool is_rename = strcmp(argv[0], "rename") == 0;
-    int code = find_running(tool, argc, argv, &running);
+    bool may_stop = tool->is_forced && !tool->is_dry_run && !tool->draft;
+    int code = may_stop ? find_running(tool, argc, argv, &running) : MU_TOOL_OK;
     int restored = MU_TOOL_OK;
 
-    if (!code && running.count > 0 && !tool->is_forced) {
-        code = refuse(tool, &running);
-    }
-    if (code || running.count == 0 || tool->is_dry_run) {
+    if (code || running.count == 0) {
         return code ? code : statement(tool, argc, argv);
-    }
-    if (tool->draft) {
-        return statement(tool, argc, argv); /* Nothing happens yet. */
     }
     code = stop(tool, &running);
     if (!code) {
@@ -205,92 +189,4 @@ mu_muster_delete_run(struct mu_tool *tool, int argc, char **argv,
         restored = quietly(tool, &running);
     }
     return code ? code : restored;
-}
-
-/* Tells whether 'element' is a service; a fence device is none. */
-static bool
-is_service(const struct mu_doc_element *element)
-{
-    return mu_doc_is(element, "primitive") && mu_doc_get(element, "id") &&
-           !mu_doc_attribute_equals(element, "class", "stonith");
-}
-
-/* Returns the next service behind 'element', or null. */
-static const struct mu_doc_element *
-service_next(const struct mu_doc *doc, const struct mu_doc_element *element)
-{
-    do {
-        element = mu_doc_walk(element, mu_doc_root(doc));
-    } while (element && !is_service(element));
-    return element;
-}
-
-/* Names the services that run and are in 'before' only, or returns null. */
-static const char *
-name_lost(struct mu_cib_edit *edit, const struct mu_doc *before)
-{
-    struct mu_tool *tool = edit->tool;
-    const struct mu_doc_element *one = mu_doc_root(before);
-    struct mu_text_buffer names;
-    struct mu_index kept;
-    json_auto_t *status = NULL;
-    unsigned count = 0;
-
-    mu_text_buffer_init(&names, &tool->arena);
-    mu_index_init(&kept, &tool->arena);
-    for (const struct mu_doc_element *it = mu_doc_root(edit->doc);
-         (it = service_next(edit->doc, it));) {
-        (void)mu_index_add(&kept, mu_doc_get(it, "id"), 0);
-    }
-    while ((one = service_next(before, one))) {
-        const char *id = mu_doc_get(one, "id");
-
-        if (mu_index_find(&kept, id) != MU_INDEX_NONE) {
-            continue;
-        }
-        if (!status && mu_live_status(tool, &status)) {
-            break; /* It has said so, and the change will fail as well. */
-        }
-        if (!is_active(status, id)) {
-            continue;
-        }
-        if (++count <= NAMES_COUNT_MAX) {
-            mu_text_buffer_add(&names, "%s%s", count > 1 ? ", " : "", id);
-        }
-    }
-    if (count > NAMES_COUNT_MAX) {
-        mu_text_buffer_add(&names, " and %u more", count - NAMES_COUNT_MAX);
-    }
-    return names.data;
-}
-
-int
-mu_muster_delete_guard(struct mu_cib_edit *edit)
-{
-    struct mu_tool *tool = edit->tool;
-    const char *names;
-    MU_XML_AUTO struct mu_doc *before = NULL;
-
-    if (tool->file || tool->draft || tool->is_forced ||
-        (tool->is_dry_run && !mu_arguments_has(tool, "--dry-run")) ||
-        mu_doc_parse(mu_cib_edit_before(edit), &before, NULL)) {
-        return MU_TOOL_OK;
-    }
-    names = name_lost(edit, before);
-    if (names && !service_next(edit->doc, mu_doc_root(edit->doc))) {
-        return mu_diagnostic_refuse(
-            tool,
-            mu_text_make(&tool->arena,
-                         "this change would remove all resources, including running ones (%s); "
-                         "nothing was changed; check that the input is complete, or use --force",
-                         names),
-            true);
-    }
-    if (names && !tool->is_dry_run) {
-        mu_tool_warn(tool,
-                     "the cluster will stop running resources that are no "
-                     "longer configured: %s",
-                     names);
-    }
-    return MU_TOOL_OK;
 }

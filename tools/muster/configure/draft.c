@@ -112,10 +112,9 @@ change(struct mu_cib_edit *edit, void *context)
         if (code) {
             mu_tool_say(tool, "to overwrite the conflicting changes with "
                               "yours, run \"commit force\"");
-        } else if (!merge->is_forced) {
-            code = mu_muster_delete_guard(edit);
-        }
-        if (!code) {
+        } else {
+            edit->review.entrance = MU_ENTRANCE_FILE;
+            edit->review.is_forced = merge->is_forced;
             mu_validate_warn_roles(tool, before, after);
         }
     }

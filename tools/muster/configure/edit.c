@@ -169,7 +169,8 @@ change(struct mu_cib_edit *edit, void *context)
     if (!code) {
         mu_muster_configure_warn(edit);
     }
-    return code ? code : mu_muster_delete_guard(edit);
+    edit->review.entrance = MU_ENTRANCE_FILE;
+    return code;
 }
 
 int

@@ -6,18 +6,16 @@
 #include <string.h>
 
 #include "base/time.h"
-#include "sched/replication.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/client/live.h"
-#include "tools/common/client/snapshot.h"
+#include "tools/common/client/review.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/node/drain_follow.h"
-#include "whatif/link_loss.h"
 
-enum { DEADLINE_MS = 600000, STATE_WAIT_MS = 30000 };
+enum { DEADLINE_MS = 600000 };
 
 static int
 local_name(struct mu_tool *tool, const char **ret_node)
@@ -36,37 +34,6 @@ local_name(struct mu_tool *tool, const char **ret_node)
     }
     json_decref(status);
     return code;
-}
-
-static int
-outage_check(struct mu_tool *tool, const char *node)
-{
-    struct mu_state *state;
-    uint32_t coordinator;
-    const struct mu_snapshot *snapshot =
-        mu_snapshot_try(tool, mu_tool_timeout_ms(tool, STATE_WAIT_MS), &state, &coordinator);
-    const char *loss = mu_link_loss_check_drain(&tool->arena, snapshot, node, MU_ADDRESS_REPORTED);
-    const struct mu_replication_drain replicas =
-        snapshot ? mu_replication_check_drain(&tool->arena, snapshot, node)
-                 : (struct mu_replication_drain){0};
-
-    if (replicas.harm && !replicas.is_temporary) {
-        return mu_tool_fail(tool, "cannot drain node \"%s\": %s; bring another node online, or run "
-                                  "\"muster node standby %s\" to accept the outage",
-                            node, replicas.harm, node);
-    }
-    if (replicas.harm && tool->is_dry_run) {
-        mu_tool_warn(tool, "%s; the drain would wait for the standby", replicas.harm);
-    }
-    /* Release 0.3 drained such an address regardless of its link. */
-    if (loss) {
-        mu_tool_warn(tool, "%s; repair the link", loss);
-    }
-    loss = mu_link_loss_check_drain(&tool->arena, snapshot, node, MU_ADDRESS_FOLLOWING);
-    return loss ? mu_tool_fail(tool, "cannot drain node \"%s\": %s; repair the link, or run "
-                                     "\"muster node standby %s\" to accept the outage",
-                               node, loss, node)
-                : MU_TOOL_OK;
 }
 
 static bool
@@ -250,7 +217,7 @@ mu_muster_drain_run(struct mu_tool *tool, int argc, char **argv)
     }
     drain.node = argc == 1 ? argv[0] : NULL;
     code = drain.node ? MU_TOOL_OK : local_name(tool, &drain.node);
-    code = code || tool->file ? code : outage_check(tool, drain.node);
+    code = code || tool->file ? code : mu_review_check_departure(tool, MU_REVIEW_DRAIN, drain.node);
     if (code || tool->is_dry_run) {
         return code ? code : mu_drain_follow_set_standby(tool, drain.node);
     }

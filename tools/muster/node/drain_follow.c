@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "base/size.h"
-#include "procedure/drain_director.h"
 #include "procedure/drain_step.h"
 #include "replica/body.h"
 #include "show/hazard.h"
@@ -18,7 +17,6 @@
 #include "tools/common/client/snapshot.h"
 #include "tools/common/config/cib_edit.h"
 #include "tools/common/config/precondition.h"
-#include "tools/common/preview/no_primary.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/node/drain_role.h"
 
@@ -52,7 +50,9 @@ mu_drain_follow_set_standby(struct mu_tool *tool, const char *node)
     }
     tool->is_yes |= !tool->is_dry_run;
     tool->datum = "on";
+    tool->is_reviewed = true;
     code = mu_muster_node_standby(tool, 1, arguments); /* It reads --for. */
+    tool->is_reviewed = false;
     tool->is_yes = was_yes;
     mu_tool_speak(tool, voice);
     return code;
@@ -72,23 +72,16 @@ standby_end_read(struct mu_tool *tool, int64_t *ret_end_ms)
     return code || !spec.text ? code : mu_timespec_parse(tool, spec, ret_end_ms);
 }
 
-/* The cluster cannot ask for a confirmation later. */
 static int
-standby_confirm(struct following *self)
+base_read(struct following *self)
 {
     struct mu_tool *tool = self->tool;
-    const struct mu_procedure_edit standby = mu_drain_director_make_edit(self->record);
     MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
-    struct mu_report report;
     int code = mu_cib_edit_open(tool, false, &edit);
 
     code = code ? code : mu_precondition_check_revision(&edit);
     self->base = mu_arguments_text(tool, "--if-revision") ? edit.base : NULL;
-    mu_report_init(&report, &tool->arena);
-    if (code || standby.apply(standby.record, edit.doc, &report) < 0) {
-        return code;
-    }
-    return mu_no_primary_check_config(tool, edit.doc);
+    return code;
 }
 
 static const char *
@@ -340,7 +333,7 @@ mu_drain_follow_run(struct mu_tool *tool, struct mu_drain_follow *drain)
         .admission = {.kind = MU_PROCEDURE_DRAIN,
                       .duration_ms = record->timeout_ms > 0 ? record->timeout_ms : 1}};
     bool is_done;
-    int code = tool->file ? MU_TOOL_OK : standby_confirm(&self);
+    int code = tool->file ? MU_TOOL_OK : base_read(&self);
 
     record->is_job = getenv("MUSTER_JOB") != NULL;
     record->is_strict = getenv(MU_ADMISSION_REMOVAL_VARIABLE) != NULL;

@@ -108,8 +108,7 @@ class MusterModule(AnsibleModule):
 
     def change_cluster(self, arguments: list[str], stdin: str = "", is_private: bool = False,
                        always_runs: bool = False) -> None:
-        """Ends the module with a command that runs only if its preview shows a change. Adds no
-        --yes, which would suppress the warning that a resource is left without a primary."""
+        """Ends the module with a command that runs only if its preview shows a change."""
         arguments = arguments + self.format_options("timeout")
         if self.params["reason"]:
             arguments.append(f"--message={self.params['reason']}")

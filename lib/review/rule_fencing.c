@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The rules about fencing: the nodes and jobs that a change costs, and its effect on leases.
+ *
+ * Invariant: a fencing that was requested, or that is due anyway, causes no finding by itself. */
+
+#include "base/array.h"
+#include "base/text.h"
+#include "job/job.h"
+#include "review/rule.h"
+#include "whatif/lease_change.h"
+
+static bool
+is_fencing(const struct mu_action *action)
+{
+    return action->kind != MU_ACTION_PSEUDO &&
+           (action->task == MU_TASK_FENCE_REBOOT || action->task == MU_TASK_FENCE_OFF);
+}
+
+static bool
+is_due_anyway(struct mu_review *review, const char *node)
+{
+    const uint32_t index = mu_status_find_node(review->outcome->before->status, node);
+    const struct mu_plan *plan = mu_rule_get_former_plan(review);
+
+    return MU_ANY(one, plan->actions, plan->actions_count, is_fencing(one) && one->node == index);
+}
+
+void
+mu_rule_check_fencing(struct mu_review *review)
+{
+    const struct mu_plan *plan = mu_outcome_get_plan(review->outcome);
+    const mu_disruptions *fencings = &review->outcome->fencings;
+
+    if (review->request.type == MU_REQUEST_FENCE) {
+        return;
+    }
+    for (size_t i = 0; i < fencings->count; i++) {
+        if (fencings->items[i].warning) {
+            (void)mu_rule_report(review, fencings->items[i].node, fencings->items[i].warning);
+        }
+    }
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        const struct mu_action *action = &plan->actions[i];
+        const char *node =
+            is_fencing(action) ? review->outcome->after->status->nodes[action->node].name : NULL;
+
+        if (node && !is_due_anyway(review, node)) {
+            (void)mu_rule_report(
+                review, node,
+                mu_text_make(review->arena, "this change causes the fencing of node \"%s\"", node));
+        }
+    }
+}
+
+void
+mu_rule_check_job_loss(struct mu_review *review)
+{
+    const struct mu_jobs *jobs = review->request.type == MU_REQUEST_FENCE ? review->jobs : NULL;
+    unsigned count = 0;
+
+    for (uint32_t i = 0; jobs && i < jobs->runs_count; i++) {
+        const struct mu_job *job = mu_job_table_find(jobs, jobs->runs[i].job);
+
+        count += jobs->runs[i].node_id == review->node_id && job && job->is_once;
+    }
+    if (count > 0) {
+        const char *message = mu_text_make(
+            review->arena,
+            "the fencing of node \"%s\" kills %u job task%s that will not be restarted (submitted with --once)",
+            review->request.node, count, count == 1 ? "" : "s");
+
+        mu_rule_report(review, review->request.node, message)->remedies.advice =
+            "see \"muster job list --all\"";
+    }
+}
+
+void
+mu_rule_check_lease_change(struct mu_review *review)
+{
+    struct mu_arena *arena = review->arena;
+    const char *consequence =
+        mu_lease_change_describe(mu_leases_make(arena, review->outcome->before, NULL),
+                                 mu_leases_make(arena, review->outcome->after, NULL), arena);
+
+    if (consequence) {
+        mu_rule_report(review, NULL, "this change affects self-fencing")->detail = consequence;
+    }
+}
+
+void
+mu_rule_check_lease_stop(struct mu_review *review)
+{
+    const struct mu_snapshot *before = review->outcome->before;
+    const struct mu_leases *leases = mu_leases_make(review->arena, before, review->votes);
+    const uint32_t node = mu_status_find_node(before->status, review->request.node);
+    const char *consequence =
+        leases && before->status->nodes[node].remote_state == MU_REMOTE_STATE_UNSET
+            ? mu_lease_change_describe_stop(leases, node, review->arena)
+            : NULL;
+
+    if (consequence) {
+        (void)mu_rule_report(review, review->request.node, consequence);
+    }
+}

@@ -1,0 +1,220 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* The rules about what a change removes: running resources, and records of the state of data.
+ *
+ * Invariant: a change that removes no resource and concerns no promotable clone costs neither a
+ * plan nor a second parse. */
+
+#include <string.h>
+
+#include "base/array.h"
+#include "base/text.h"
+#include "crm/data_record.h"
+#include "crm/preserve.h"
+#include "model/names.h"
+#include "model/params.h"
+#include "review/rule.h"
+#include "sched/sched.h"
+
+enum { NAMES_COUNT_MAX = 5, RECORDS_COUNT_MAX = 12 };
+
+static bool
+is_service(const struct mu_config_resource *resource)
+{
+    return resource->kind == MU_RESOURCE_PRIMITIVE && !resource->is_implied &&
+           resource->agent_class != MU_AGENT_FENCE;
+}
+
+static bool
+is_named(const struct mu_review *review, const char *id)
+{
+    return review->options.objects && mu_names_is_among(id, review->options.objects);
+}
+
+static bool
+is_removed(const struct mu_review *review, const struct mu_config_resource *resource)
+{
+    const uint32_t index = mu_config_find_resource(review->config, resource->id);
+
+    return resource->kind == MU_RESOURCE_PRIMITIVE &&
+           (index == MU_CONFIG_NONE || review->config->resources[index].kind != resource->kind);
+}
+
+struct removed {
+    const char *first; /* Null: there is none. */
+    const char *names;
+};
+
+/* Lists the running primitives that the change removes: those that the user has named, or else the
+ * other services. */
+static struct removed
+running_list(const struct mu_review *review, bool wants_named)
+{
+    /* Without planning, nothing can be stopped first, and a removal can be the only way out. */
+    const struct mu_snapshot *before = review->is_suspended ? NULL : review->outcome->before;
+    const struct mu_plan *plan = NULL;
+    struct mu_text_buffer names;
+    const char *first = NULL;
+    unsigned count = 0;
+
+    mu_text_buffer_init(&names, review->arena);
+    for (uint32_t i = 0; before && i < before->config->resources_count; i++) {
+        const struct mu_config_resource *one = &before->config->resources[i];
+
+        if (!is_removed(review, one) || is_named(review, one->id) != wants_named ||
+            !(wants_named || is_service(one))) {
+            continue;
+        }
+        plan = plan ? plan : mu_sched_plan(review->arena, before, MU_SCHED_STATE);
+        if (MU_ANY(place, plan->before, plan->before_count,
+                   place->primitive == i && place->node != MU_PLAN_NONE) &&
+            ++count <= NAMES_COUNT_MAX) {
+            mu_text_buffer_add(&names, "%s%s", first ? ", " : "", one->id);
+            first = first ? first : one->id;
+        }
+    }
+    if (count > NAMES_COUNT_MAX) {
+        mu_text_buffer_add(&names, " and %u more", count - NAMES_COUNT_MAX);
+    }
+    return (struct removed){first, names.data};
+}
+
+void
+mu_rule_check_named_running(struct mu_review *review)
+{
+    const struct removed running = running_list(review, true);
+
+    if (running.first) {
+        const bool is_one = strcmp(running.first, running.names) == 0;
+        const char *message = mu_text_make(review->arena, "resource \"%s\"%s running",
+                                           running.first, is_one ? " is" : " and others are");
+
+        mu_rule_report(review, running.first, message)->remedies.advice = mu_text_make(
+            review->arena,
+            "run \"muster resource stop %s\" first, or use --force to stop %s automatically",
+            running.first, is_one ? "it" : "them");
+    }
+}
+
+static bool
+keeps_a_service(const struct mu_review *review)
+{
+    return MU_ANY(one, review->config->resources, review->config->resources_count, is_service(one));
+}
+
+void
+mu_rule_check_removes_all(struct mu_review *review)
+{
+    const char *names = keeps_a_service(review) ? NULL : running_list(review, false).names;
+
+    if (names) {
+        const char *message = mu_text_make(
+            review->arena, "this change removes all resources, including running ones (%s)", names);
+
+        mu_rule_report(review, NULL, message)->remedies.advice =
+            review->blank.is_forcible ? "check that the input is complete, or use --force" : NULL;
+    }
+}
+
+void
+mu_rule_check_removes_running(struct mu_review *review)
+{
+    const struct removed running =
+        keeps_a_service(review) ? running_list(review, false) : (struct removed){0};
+
+    if (running.first) {
+        (void)mu_rule_report(
+            review, running.first,
+            mu_text_make(
+                review->arena,
+                "the cluster will stop running resources that are no longer configured: %s",
+                running.names));
+    }
+}
+
+/* Calls 'check' with both configurations, if the former can have data records. */
+static void
+documents_compare(struct mu_review *review,
+                  void (*check)(struct mu_review *, const struct mu_doc *, struct mu_doc *))
+{
+    struct mu_doc *before = NULL;
+    struct mu_doc *after = NULL;
+    bool has_promotable = false;
+
+    for (uint32_t i = 0; review->former && i < review->former->resources_count; i++) {
+        has_promotable |= review->former->resources[i].kind == MU_RESOURCE_PRIMITIVE &&
+                          mu_params_is_promotable(review->former, i, review->host.now_ms);
+    }
+    if (has_promotable && mu_doc_parse(review->former_xml, &before, NULL) == 0 &&
+        mu_doc_parse(review->request.xml, &after, NULL) == 0) {
+        check(review, before, after);
+    }
+    mu_doc_free(before);
+    mu_doc_free(after);
+}
+
+static void
+orphans_report(struct mu_review *review, const struct mu_doc *before, struct mu_doc *after)
+{
+    const struct mu_preserve preserve = {.proposed = after,
+                                         .current = before,
+                                         .base = before,
+                                         .writers = review->writers,
+                                         .scope = MU_PRESERVE_NAMED};
+    const mu_preserve_findings findings = mu_preserve_merge_into_proposal(review->arena, &preserve);
+    const struct mu_preserve_finding *orphan =
+        MU_FIND(one, findings.items, findings.count, one->outcome == MU_PRESERVE_ORPHANED);
+
+    if (orphan) {
+        const char *message = mu_text_make(
+            review->arena,
+            "%s would no longer apply to a resource that it protects, even if you define that resource again, so a stale replica can be promoted",
+            orphan->entry);
+
+        mu_rule_report(review, NULL, message)->remedies.advice =
+            review->blank.is_forcible
+                ? "keep the names and members of those resources, or check that all replicas are in sync and use --force"
+                : "check that all replicas are in sync";
+    }
+}
+
+void
+mu_rule_check_lost_protection(struct mu_review *review)
+{
+    documents_compare(review, orphans_report);
+}
+
+static void
+records_report(struct mu_review *review, const struct mu_doc *before, struct mu_doc *after)
+{
+    const mu_data_record_changes changes =
+        mu_data_record_list_changes(review->arena, before, after, &review->writers);
+
+    for (size_t i = 0; i < changes.count && i < RECORDS_COUNT_MAX; i++) {
+        const struct mu_data_record_change *one = &changes.items[i];
+        const char *clone = one->clone ? mu_text_make(review->arena, "resource \"%s\"", one->clone)
+                                       : "a promotable clone";
+        const char *message = mu_text_make(
+            review->arena,
+            "%s records which replicas of %s have current data; %s, a stale replica can be promoted, and acknowledged writes can be lost",
+            one->description, clone, one->after ? "with another value" : "without that record");
+
+        /* The rule "lost_protection" covers the records that go with their clone. */
+        if (!one->clone || mu_config_find_resource(review->config, one->clone) != MU_CONFIG_NONE) {
+            mu_rule_report(review, one->clone, message)->remedies.advice =
+                "if possible, bring back the node with the current data instead";
+        }
+    }
+}
+
+void
+mu_rule_check_data_record(struct mu_review *review)
+{
+    /* Agents and hooks maintain these records, and hooks use Pacemaker's commands. */
+    const bool may_be_owner = review->request.source == MU_SOURCE_AGENT ||
+                              (review->request.source == MU_SOURCE_EXTERNAL &&
+                               review->options.entrance == MU_ENTRANCE_PACEMAKER);
+
+    if (!may_be_owner) {
+        documents_compare(review, records_report);
+    }
+}
