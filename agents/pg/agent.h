@@ -62,7 +62,7 @@ struct mu_pg_agent {
     struct mu_errbuf archive_error;
     bool skips_backlog; /* A shutdown does not wait for the archiver. */
 
-    /* cluster.c */
+    /* daemon.c */
     struct muster *requests, *events;
     struct muster_value *nodes, *cib;
     struct mu_pg_cluster_facts view; /* The latest; 'facts' has that of the last observation. */
@@ -131,7 +131,7 @@ void mu_pg_archive_pause(struct mu_pg_agent *agent, int64_t timeout_ms);
 /* For a primary that has stopped, so that its successor archives no file again. */
 void mu_pg_archive_publish_last_mark(struct mu_pg_agent *agent);
 
-/* cluster.c */
+/* daemon.c */
 
 /* Renews 'view'. */
 bool mu_pg_cluster_read(struct mu_pg_agent *agent);
