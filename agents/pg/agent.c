@@ -11,7 +11,6 @@
 
 #include "sys/atomic_file.h"
 #include "sys/file_io.h"
-#include "sys/id_calls.h"
 
 enum { FILE_SIZE_MAX = 1 << 20, WAIT_SLICE_MS = 200 };
 
@@ -47,14 +46,6 @@ mu_pg_log(struct mu_pg_agent *agent, const char *format, ...)
         (void)strftime(date, sizeof(date), "%F %T", gmtime_r(&(time_t){now_ms / 1000}, &fields));
         (void)dprintf(fd, "%s.%03d UTC muster: %s\n", date, (int)(now_ms % 1000), text);
         (void)close(fd);
-    }
-}
-
-void
-mu_pg_set_privileged(const struct mu_pg_agent *agent, bool is_privileged)
-{
-    if (seteuid(is_privileged ? getuid() : agent->user.uid) < 0) {
-        abort();
     }
 }
 
@@ -171,15 +162,6 @@ mu_pg_wait(struct mu_pg_agent *agent, struct pollfd input, int64_t deadline_ms)
     return mu_pg_fail(agent, "timed out");
 }
 
-/* Unlike mu_spawn_options.user, this keeps the groups, such as ssl-cert. */
-static int
-privileges_drop(void *context)
-{
-    const uid_t uid = ((const struct mu_spawn_user *)context)->uid;
-
-    return syscall(MU_SYS_SETRESUID, uid, uid, uid) < 0 ? -errno : 0;
-}
-
 struct mu_spawn
 mu_pg_prepare_tool(struct mu_pg_agent *agent, const char *const *argv)
 {
@@ -198,8 +180,6 @@ mu_pg_prepare_tool(struct mu_pg_agent *agent, const char *const *argv)
                              .options = {.resets_signals = true,
                                          .stdin_fd = MU_SPAWN_NULL,
                                          .stderr_fd = STDOUT_FILENO,
-                                         .prepare = privileges_drop,
-                                         .context = &agent->user,
                                          .closes_fds = true,
                                          .directory = "/",
                                          .parent_death_signal = SIGKILL}};

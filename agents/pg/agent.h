@@ -5,8 +5,8 @@
 /* Agent: the adapters of ocf:muster:postgresql, which collect facts and perform the steps of
  * policy.h. A function that returns false or null has set 'error', unless it only tests something.
  *
- * Invariants: the effective user is the database's, who controls all files that are used here; only
- * the connection to musterd and the search for processes are root's. One process at a time performs
+ * Invariants: each action becomes the database's user for good before it reads a file, because that
+ * user controls them all. Only its relay stays root; see request.h. One process at a time performs
  * steps: the supervisor, or an action that has killed it. */
 
 #include <libpq-fe.h>
@@ -15,12 +15,14 @@
 #include "agents/pg/backlog.h"
 #include "agents/pg/params.h"
 #include "agents/pg/peers.h"
+#include "agents/pg/request.h"
 #include "agents/pg/summary.h"
 #include "agents/pg/syntax.h"
 #include "muster/client.h"
 #include "sys/clock.h"
 #include "sys/spawn.h"
 
+#define MU_PG_SUPERVISOR "muster-postgres" /* The name of the process. */
 #define MU_PG_ROLE "muster_replication"
 #define MU_PG_PASSWORD_FILE "password" /* In the run directory. */
 #define MU_PG_OWN_SLOT "slot_type = 'physical' AND slot_name ~ '^muster_.+_[1-9][0-9]*$'"
@@ -62,14 +64,19 @@ struct mu_pg_agent {
     struct mu_errbuf archive_error;
     bool skips_backlog; /* A shutdown does not wait for the archiver. */
 
-    /* daemon.c */
+    /* cluster.c */
+    pid_t relay_pid;                 /* 0: a supervisor has taken it over. */
+    int relay_fd;                    /* Negative: the relay is lost. */
+    struct mu_pg_reply reply;        /* The latest. */
+    struct mu_pg_cluster_facts view; /* The latest; 'facts' has that of the last observation. */
+    int64_t active_ms;               /* When something last happened. */
+    int64_t lag_ms;                  /* When the lag was last published. */
+
+    /* daemon.c, only in the relay */
     struct muster *requests, *events;
     struct muster_value *nodes, *cib;
-    struct mu_pg_cluster_facts view; /* The latest; 'facts' has that of the last observation. */
-    bool is_deleted;                 /* The resource is no longer in the configuration. */
-    int64_t active_ms;               /* When something last happened. */
-    int64_t status_ms;               /* When the status was last read. */
-    int64_t lag_ms;                  /* When the lag was last published. */
+    bool is_deleted;   /* The resource is no longer in the configuration. */
+    int64_t status_ms; /* When the status was last read. */
 
     /* server.c and start.c */
     struct mu_pg_postmaster postmaster;
@@ -99,7 +106,6 @@ struct mu_pg_agent {
 MU_PRINTF(2, 3) bool mu_pg_fail(struct mu_pg_agent *agent, const char *format, ...);
 /* To syslog, and between the server's own messages. */
 MU_PRINTF(2, 3) void mu_pg_log(struct mu_pg_agent *agent, const char *format, ...);
-void mu_pg_set_privileged(const struct mu_pg_agent *agent, bool is_privileged);
 char *mu_pg_make_path(const struct mu_pg_agent *agent, const char *directory, const char *name);
 bool mu_pg_has_file(const struct mu_pg_agent *agent, const char *directory, const char *name);
 /* A missing file is empty. */
@@ -114,7 +120,7 @@ bool mu_pg_load_local(struct mu_pg_agent *agent);
 bool mu_pg_save_local(struct mu_pg_agent *agent, const struct mu_pg_local *local);
 /* Returns whether 'input' became ready in time. */
 bool mu_pg_wait(struct mu_pg_agent *agent, struct pollfd input, int64_t deadline_ms);
-/* Describes a program of bindir that runs as the user, and dies with this process. */
+/* Describes a program of bindir that dies with this process. */
 struct mu_spawn mu_pg_prepare_tool(struct mu_pg_agent *agent, const char *const *argv);
 /* Returns the output of a program that succeeds. */
 const char *mu_pg_run_tool(struct mu_pg_agent *agent, const char *const *argv);
@@ -131,8 +137,10 @@ void mu_pg_archive_pause(struct mu_pg_agent *agent, int64_t timeout_ms);
 /* For a primary that has stopped, so that its successor archives no file again. */
 void mu_pg_archive_publish_last_mark(struct mu_pg_agent *agent);
 
-/* daemon.c */
+/* cluster.c */
 
+/* Sends a request without a text, and renews 'reply'. */
+bool mu_pg_cluster_request(struct mu_pg_agent *agent, enum mu_pg_request_kind kind, int number);
 /* Renews 'view'. */
 bool mu_pg_cluster_read(struct mu_pg_agent *agent);
 /* Fails if the configuration has changed since it was read. */
@@ -142,7 +150,17 @@ bool mu_pg_cluster_set(struct mu_pg_agent *agent, const char *prefix, const char
 bool mu_pg_cluster_publish(struct mu_pg_agent *agent, const struct mu_pg_summary *summary);
 /* Ends early if an event concerns the resource. */
 void mu_pg_cluster_sleep(struct mu_pg_agent *agent, int64_t duration_ms);
-void mu_pg_cluster_close(struct mu_pg_agent *agent);
+
+/* relay.c and daemon.c: the root side of cluster.c */
+
+/* If this fails, so does every request. */
+void mu_pg_relay_start(struct mu_pg_agent *agent);
+/* Reaps the relay of an action that has started no supervisor. */
+void mu_pg_relay_stop(struct mu_pg_agent *agent);
+bool mu_pg_daemon_read(struct mu_pg_agent *agent);
+bool mu_pg_daemon_store(struct mu_pg_agent *agent, const struct mu_pg_record *record);
+bool mu_pg_daemon_set(struct mu_pg_agent *agent, const char *prefix, const char *value);
+void mu_pg_daemon_sleep(struct mu_pg_agent *agent, int64_t duration_ms);
 
 /* identity.c */
 

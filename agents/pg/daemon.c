@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The record and the transient attributes, through the API of muster-api(7). The configuration and
- * the status can be large, so they are read again only after an event. */
+ * the status can be large, so they are read again only after an event. Only the relay runs this. */
 
 #include <errno.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "agents/pg/agent.h"
 #include "base/value.h"
 #include "doc/doc.h"
 
-enum { REQUEST_MS = 5000, LAG_INTERVAL_MS = 5000 };
+enum { REQUEST_MS = 5000 };
 
 static void
 answer_drop(struct muster_value **answer)
@@ -18,8 +19,8 @@ answer_drop(struct muster_value **answer)
     *answer = NULL;
 }
 
-void
-mu_pg_cluster_close(struct mu_pg_agent *agent)
+static void
+connections_close(struct mu_pg_agent *agent)
 {
     muster_close(agent->requests);
     muster_close(agent->events);
@@ -37,15 +38,17 @@ request_send(struct mu_pg_agent *agent, struct muster **connection, struct muste
     int rc = 0;
 
     if (!*connection) {
-        mu_pg_set_privileged(agent, true);
         rc = muster_open(connection, NULL, REQUEST_MS);
-        mu_pg_set_privileged(agent, false);
+    }
+    /* A change by a killed supervisor must not follow those of the action that has killed it. */
+    if (poll(&(struct pollfd){agent->relay_fd, 0, 0}, 1, 0) > 0) {
+        _exit(0);
     }
     rc = rc < 0 ? rc : muster_ask(*connection, request, REQUEST_MS, &answer);
     muster_free(request);
     if (rc < 0) {
         (void)mu_pg_fail(agent, "a request to musterd failed: %s", muster_error(*connection));
-        mu_pg_cluster_close(agent);
+        connections_close(agent);
     } else if (ret_answer) {
         muster_free(*ret_answer);
         *ret_answer = answer;
@@ -105,14 +108,14 @@ events_drain(struct mu_pg_agent *agent)
         muster_free(event);
     }
     if (rc != -ETIMEDOUT) {
-        mu_pg_cluster_close(agent);
+        connections_close(agent);
     }
     agent->active_ms = is_concerned ? mu_clock_now().ms : agent->active_ms;
     return is_concerned;
 }
 
 void
-mu_pg_cluster_sleep(struct mu_pg_agent *agent, int64_t duration_ms)
+mu_pg_daemon_sleep(struct mu_pg_agent *agent, int64_t duration_ms)
 {
     const int64_t deadline_ms = mu_clock_now().ms + duration_ms;
 
@@ -262,7 +265,7 @@ reports_read(struct mu_pg_agent *agent)
 }
 
 bool
-mu_pg_cluster_read(struct mu_pg_agent *agent)
+mu_pg_daemon_read(struct mu_pg_agent *agent)
 {
     (void)events_drain(agent);
     if ((!agent->events && !request_send(agent, &agent->events, muster_request("events"), NULL)) ||
@@ -283,22 +286,19 @@ mu_pg_cluster_read(struct mu_pg_agent *agent)
 }
 
 bool
-mu_pg_cluster_store(struct mu_pg_agent *agent, const struct mu_pg_record *record)
+mu_pg_daemon_store(struct mu_pg_agent *agent, const struct mu_pg_record *record)
 {
     struct mu_arena *arena = agent->arena;
     const char *base = muster_text(agent->cib, "base");
-    struct mu_doc *doc =
-        base && mu_pg_record_is_equal(&agent->view.record, &agent->facts.cluster.record)
-            ? cib_parse(agent)
-            : NULL;
+    const char *text = mu_pg_encode(arena, &agent->names, MU_PG_RECORD, record);
+    struct mu_doc *doc = base && mu_doc_can_hold(text) ? cib_parse(agent) : NULL;
     struct muster_value *request;
     struct mu_text_buffer xml;
 
     if (!doc) {
         return mu_pg_fail(agent, "the configuration has changed");
     }
-    mu_doc_set(property_ensure(agent, doc), "value",
-               mu_pg_encode(arena, &agent->names, MU_PG_RECORD, record));
+    mu_doc_set(property_ensure(agent, doc), "value", text);
     mu_text_buffer_init(&xml, arena);
     mu_doc_write_pretty(mu_doc_first_named(mu_doc_root(doc), "configuration"), 0, &xml);
     mu_doc_free(doc);
@@ -318,7 +318,7 @@ mu_pg_cluster_store(struct mu_pg_agent *agent, const struct mu_pg_record *record
 }
 
 bool
-mu_pg_cluster_set(struct mu_pg_agent *agent, const char *prefix, const char *value)
+mu_pg_daemon_set(struct mu_pg_agent *agent, const char *prefix, const char *value)
 {
     struct muster_value *request;
 
@@ -339,32 +339,4 @@ mu_pg_cluster_set(struct mu_pg_agent *agent, const char *prefix, const char *val
     }
     answer_drop(&agent->nodes);
     return request_send(agent, &agent->requests, request, NULL);
-}
-
-/* Each change of an attribute runs the scheduler. */
-static bool
-lag_publish(struct mu_pg_agent *agent, const char *lag)
-{
-    if (lag && agent->lag_ms > 0 && mu_clock_now().ms - agent->lag_ms < LAG_INTERVAL_MS) {
-        return true;
-    }
-    agent->lag_ms = lag ? mu_clock_now().ms : 0;
-    return mu_pg_cluster_set(agent, "replication-lag", lag);
-}
-
-bool
-mu_pg_cluster_publish(struct mu_pg_agent *agent, const struct mu_pg_summary *summary)
-{
-    const char *report = mu_pg_encode(agent->arena, &agent->names, MU_PG_REPORT, &summary->report);
-
-    /* Other nodes wait for the report before they compete with this score. */
-    return mu_pg_cluster_set(agent, "master", summary->score) &&
-           mu_pg_cluster_set(agent, "postgresql", summary->report.phase ? report : NULL) &&
-           mu_pg_cluster_set(agent, "readable", summary->readable) &&
-           lag_publish(agent, summary->lag) &&
-           mu_pg_cluster_set(agent, "replication-required", summary->required) &&
-           mu_pg_cluster_set(agent, "replication-problem", summary->problem) &&
-           mu_pg_cluster_set(agent, "replication-notice", summary->notice) &&
-           mu_pg_cluster_set(agent, "replication-progress", summary->progress) &&
-           mu_pg_cluster_set(agent, "replication-state", summary->state);
 }

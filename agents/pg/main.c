@@ -5,9 +5,7 @@
  * or a copy. A probe or a stop never fails because of a parameter, a full disk or musterd. */
 
 #include <errno.h>
-#include <grp.h>
 #include <inttypes.h>
-#include <libgen.h>
 #include <signal.h>
 #include <sys/stat.h>
 #include <syslog.h>
@@ -18,6 +16,7 @@
 #include "base/array.h"
 #include "base/value.h"
 #include "sys/nss.h"
+#include "sys/privilege.h"
 
 enum { VERSION_MIN = 15, DEFAULT_TIMEOUT_MS = 20000, PING_PAUSE_MS = 20 };
 
@@ -34,27 +33,14 @@ error_report(const struct mu_pg_agent *agent, int code)
     return exit_reason_print(code, "%s", agent->error.text);
 }
 
-static void
-directory_create(const struct mu_pg_agent *agent, const char *path, mode_t mode)
-{
-    mu_pg_set_privileged(agent, true);
-    (void)mkdir(dirname(mu_arena_strdup(agent->arena, path)), 0755);
-    if (mkdir(path, mode) == 0 || mode == 0700) {
-        (void)!lchown(path, agent->user.uid, agent->user.gid);
-    }
-    mu_pg_set_privileged(agent, false);
-}
-
 static bool
 supervisor_launch(struct mu_pg_agent *agent)
 {
     if (!operation.has_usable_params) {
         return mu_pg_fail(agent, "%s", agent->invalid.text);
     }
-    directory_create(agent, agent->state_directory, 0700);
-    directory_create(agent, agent->run_directory, 0700);
-    directory_create(agent, "/run/postgresql", 0755);
-    return mu_pg_supervisor_start(agent);
+    return mu_pg_cluster_request(agent, MU_PG_REQUEST_CREATE_DIRECTORIES, 0) &&
+           mu_pg_supervisor_start(agent);
 }
 
 static void
@@ -183,7 +169,7 @@ stop(struct mu_pg_agent *agent)
     }
     /* First, so that the primary stops waiting for this standby. */
     state_publish(agent, MU_PG_PHASE_ABSENT, NULL);
-    agent->skips_backlog = agent->requests && mu_pg_archive_has_successor(agent, 0);
+    agent->skips_backlog = agent->reply.is_connected && mu_pg_archive_has_successor(agent, 0);
     if (!is_foreign_server(agent) && !mu_pg_process_stop_server(agent, grace_choose(agent))) {
         return error_report(agent, OCF_ERR_GENERIC);
     }
@@ -324,15 +310,23 @@ environment_read(struct mu_pg_agent *agent, struct mu_arena *arena)
 }
 
 /* The server must not inherit the password, and the output of the tools must be in English. */
-static bool
+static int
 user_switch(struct mu_pg_agent *agent, const struct mu_nss_user *user)
 {
     agent->user = (struct mu_spawn_user){user->uid, user->gid};
     (void)umask(022);
-    return unsetenv("OCF_RESKEY_replication_password") == 0 && unsetenv("LANGUAGE") == 0 &&
-           unsetenv("LC_ALL") == 0 && setenv("LC_MESSAGES", "C", 1) == 0 &&
-           setenv("HOME", user->home, 1) == 0 && initgroups(user->name, user->gid) == 0 &&
-           setgid(user->gid) == 0 && seteuid(user->uid) == 0;
+    if (geteuid() != 0) {
+        return -EPERM;
+    }
+    mu_pg_relay_start(agent);
+    if (unsetenv("OCF_RESKEY_replication_password") < 0 || unsetenv("LANGUAGE") < 0 ||
+        unsetenv("LC_ALL") < 0 || setenv("LC_MESSAGES", "C", 1) < 0 ||
+        setenv("HOME", user->home, 1) < 0) {
+        return -errno;
+    }
+    /* The server needs groups such as ssl-cert, and an archive_command can use sudo. */
+    return mu_privilege_drop(&(struct mu_privilege_user){
+        .uid = user->uid, .gid = user->gid, .name = user->name, .allows_setuid_programs = true});
 }
 
 /* While the name service is down, the server might still run, so the data's owner stands in. */
@@ -361,6 +355,7 @@ main(int argc, char **argv)
     const struct action *action =
         MU_FIND(one, actions, MU_COUNT(actions), mu_text_equal(one->name, name));
     struct mu_nss_user user;
+    int rc;
 
     if (mu_text_equal(name, "meta-data")) {
         mu_pg_params_print_metadata();
@@ -388,10 +383,13 @@ main(int argc, char **argv)
     }
     openlog("muster-postgresql", LOG_PID, LOG_DAEMON);
     (void)signal(SIGPIPE, SIG_IGN);
-    if (!user_switch(&agent, &user)) {
+    rc = user_switch(&agent, &user);
+    if (rc < 0) {
         return exit_reason_print(OCF_ERR_PERM,
                                  "cannot act as user \"%s\": %s; run the agent as root",
-                                 agent.params.user, strerror(errno));
+                                 agent.params.user, strerror(-rc));
     }
-    return action->run(&agent);
+    rc = action->run(&agent);
+    mu_pg_relay_stop(&agent);
+    return rc;
 }

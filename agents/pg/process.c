@@ -3,6 +3,7 @@
  * postmaster has died, but all of them work in the data directory. */
 
 #include <dirent.h>
+#include <errno.h>
 #include <signal.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -42,16 +43,17 @@ is_working_in(struct mu_pg_agent *agent, pid_t pid, const char *directory)
     const struct entry name = entry_read(pid, "comm");
     struct stat wanted;
     struct stat found;
-    int rc;
 
     if (!MU_ANY(one, names, MU_COUNT(names), mu_text_equal(*one, name.text)) ||
         stat(directory, &wanted) < 0) {
         return false;
     }
-    mu_pg_set_privileged(agent, true);
-    rc = stat(mu_text_make(agent->arena, "/proc/%d/cwd", (int)pid), &found);
-    mu_pg_set_privileged(agent, false);
-    return rc == 0 && found.st_dev == wanted.st_dev && found.st_ino == wanted.st_ino;
+    if (stat(mu_text_make(agent->arena, "/proc/%d/cwd", (int)pid), &found) == 0) {
+        return found.st_dev == wanted.st_dev && found.st_ino == wanted.st_ino;
+    }
+    /* The kernel hides the directory of a server that has another group, or a capability. */
+    return errno == EACCES && mu_pg_cluster_request(agent, MU_PG_REQUEST_FIND_DIRECTORY, pid) &&
+           agent->reply.device == wanted.st_dev && agent->reply.inode == wanted.st_ino;
 }
 
 static pid_list

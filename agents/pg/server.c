@@ -84,10 +84,10 @@ void
 mu_pg_server_raise_floor(struct mu_pg_agent *agent)
 {
     struct mu_pg_local local = agent->facts.local;
-    const char *control =
-        local.term && local.data == MU_PG_INTACT && agent->requests && mu_pg_cluster_read(agent)
-            ? mu_pg_server_read_control(agent)
-            : NULL;
+    const char *control = local.term && local.data == MU_PG_INTACT && agent->reply.is_connected &&
+                                  mu_pg_cluster_read(agent)
+                              ? mu_pg_server_read_control(agent)
+                              : NULL;
     const uint64_t checkpoint = agent->facts.server.checkpoint;
 
     if (control && agent->facts.server.system_id == agent->view.record.system_id) {
@@ -158,7 +158,7 @@ mu_pg_server_is_foreign(struct mu_pg_agent *agent)
     const struct mu_pg_record *record = &agent->view.record;
 
     return agent->postmaster.pid > 0 && agent->facts.local.term == 0 &&
-           (agent->cib || mu_pg_cluster_read(agent)) && record->term != 0 &&
+           (agent->reply.has_record || mu_pg_cluster_read(agent)) && record->term != 0 &&
            (agent->facts.server.system_id != 0 || mu_pg_server_read_control(agent)) &&
            agent->facts.server.system_id != record->system_id;
 }

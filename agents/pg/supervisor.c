@@ -311,12 +311,12 @@ round_run(struct mu_pg_agent *agent)
     if (!mu_pg_observe(agent)) {
         const char *error = error_select(agent);
 
-        if (error && agent->nodes) {
+        if (error && agent->reply.is_connected) {
             summary_publish(agent, error);
         }
         return false;
     }
-    if (agent->is_deleted) {
+    if (agent->reply.is_deleted) {
         (void)mu_pg_cluster_publish(agent, &(struct mu_pg_summary){0});
         _exit(EXIT_SUCCESS);
     }
@@ -357,7 +357,7 @@ supervisor_run(struct mu_pg_agent *agent)
     agent->on_wait = on_wait;
     agent->facts.is_promoting = false;
     agent->facts.progress = (struct mu_pg_progress){0};
-    for (;;) {
+    while (agent->relay_fd >= 0) {
         mu_arena_reset(agent->arena);
         mu_pg_supervisor_write_heartbeat();
         agent->facts.progress.is_new =
@@ -366,6 +366,8 @@ supervisor_run(struct mu_pg_agent *agent)
             pause_take(agent);
         }
     }
+    mu_pg_log(agent, "the supervisor has lost its relay; the next monitor replaces both");
+    _exit(EXIT_FAILURE);
 }
 
 static int
@@ -411,6 +413,9 @@ mu_pg_supervisor_stop(struct mu_pg_agent *agent)
             return mu_pg_fail(agent, "process %d does not exit after SIGKILL; check the storage",
                               (int)pid);
         }
+        if (kill(pid, 0) < 0 && errno == EPERM) {
+            (void)mu_pg_cluster_request(agent, MU_PG_REQUEST_KILL_OLD, pid);
+        }
         (void)kill(-pid, SIGKILL);
         (void)poll(NULL, 0, 1);
     }
@@ -420,7 +425,7 @@ mu_pg_supervisor_stop(struct mu_pg_agent *agent)
 bool
 mu_pg_supervisor_start(struct mu_pg_agent *agent)
 {
-    const struct mu_spawn_worker worker = {.name = "muster-postgres",
+    const struct mu_spawn_worker worker = {.name = MU_PG_SUPERVISOR,
                                            .options = {MU_SPAWN_DETACHED, .directory = "/"}};
     const int64_t deadline_ms = mu_clock_now().ms + MU_PG_QUERY_MS;
     pid_t pid;
@@ -428,7 +433,6 @@ mu_pg_supervisor_start(struct mu_pg_agent *agent)
     if (!mu_pg_supervisor_stop(agent) || !mu_pg_identity_write_password(agent)) {
         return false;
     }
-    mu_pg_cluster_close(agent);
     mu_pg_sql_close(&agent->sql);
     agent->started_pid = 0;
     pid = mu_spawn_fork(&worker);
@@ -441,11 +445,14 @@ mu_pg_supervisor_start(struct mu_pg_agent *agent)
     }
     while (!mu_pg_supervisor_is_alive(agent)) {
         if (pid < 0 || mu_clock_now().ms > deadline_ms) {
+            /* This process uses the relay again, so the other must not. */
+            (void)mu_spawn_wait(pid, 1);
             return mu_pg_fail(agent, "cannot start the supervisor: %s",
                               strerror(pid < 0 ? -pid : ETIMEDOUT));
         }
         (void)poll(NULL, 0, 1);
     }
+    agent->relay_pid = 0;
     return true;
 }
 

@@ -185,8 +185,8 @@ class Round:
         if not process:
             return False
         time.sleep(self.random.uniform(0, self.delays_s[pattern]))
-        # The supervisor keeps the command line of the action that has started it.
-        is_hit = process.freeze() and kernel.read_text(f"{process.path}/comm") != "muster-postgres\n"
+        # The supervisor and the relay keep the command line of the action that has started them.
+        is_hit = process.freeze() and not kernel.read_text(f"{process.path}/comm").startswith("muster-p")
         self.delays_s[pattern] *= 1.3 if is_hit else 0.4
         node = process.node
         others = [one for one in self.lab.nodes if one != node]

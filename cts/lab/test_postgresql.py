@@ -145,6 +145,15 @@ class Rejoin(PostgresqlTest):
         self.recover()
         self.assertEqual(self.as_postgres(self.primary, "head -1 $PGDATA/postmaster.pid"), before)
 
+    def test_the_supervisor_is_not_root_and_is_replaced_with_its_relay(self):
+        def find():
+            return self.lab.shell(self.primary, "ps -C muster-postgres -o pid=,ruser=,euser=,suser=",
+                                  check=False).split()
+        pid, *users = find()
+        self.assertEqual(users, ["postgres"] * 3)
+        self.lab.shell(self.primary, "kill -KILL $(pgrep --oldest -x muster-pg-relay)")
+        self.lab.wait(lambda: find()[:1] not in ([], [pid]), "a new supervisor")
+
     def test_a_slot_is_limited_and_its_standby_is_copied(self):
         node = self.standbys[0]
         self.parameter("max_slot_size", "2MB")

@@ -7,6 +7,7 @@
 
 #include "agents/pg/backlog.h"
 #include "agents/pg/peers.h"
+#include "agents/pg/request.h"
 #include "agents/pg/summary.h"
 #include "agents/pg/syntax.h"
 
@@ -291,6 +292,32 @@ START_TEST(a_backlog_is_left_only_to_holders_that_keep_it)
 }
 END_TEST
 
+START_TEST(the_relay_accepts_only_complete_requests_for_its_own_attributes)
+{
+    static const struct mu_pg_request wrong[] = {
+        {.kind = MU_PG_REQUEST_SET, .prefix = "fail-count"},
+        {.kind = MU_PG_REQUEST_DELETE, .prefix = "master-other"},
+        {.kind = MU_PG_REQUEST_SLEEP, .number = INT32_MAX},
+        {.kind = MU_PG_REQUEST_KILL_OLD, .number = -1},
+        {.kind = MU_PG_REQUEST_KILL_OLD + 1},
+        {.names = {.count = MU_PG_NODES_MAX + 1}},
+        {.text = "longer"},
+    };
+    static struct mu_pg_request request = {
+        .kind = MU_PG_REQUEST_SET, .prefix = "master", .text = "1"};
+    const size_t size = offsetof(struct mu_pg_request, text) + 2;
+
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(*wrong); i++) {
+        ck_assert(!mu_pg_request_is_valid(&wrong[i], size));
+    }
+    ck_assert(mu_pg_request_is_valid(&request, size));
+    ck_assert(!mu_pg_request_is_valid(&request, size - 2));
+    ck_assert(!mu_pg_request_is_valid(&request, sizeof(request) + 1));
+    memset(request.names.items[request.names.count++], 'a', MU_PG_NAME_SIZE);
+    ck_assert(!mu_pg_request_is_valid(&request, size));
+}
+END_TEST
+
 START_TEST(a_holder_leaves_before_its_repair)
 {
     standby_init();
@@ -511,6 +538,7 @@ main(void)
     tcase_add_test(tests, the_backlog_starts_at_the_oldest_file_that_recovery_needs);
     tcase_add_test(tests, only_complete_files_of_the_own_history_are_inherited);
     tcase_add_test(tests, a_backlog_is_left_only_to_holders_that_keep_it);
+    tcase_add_test(tests, the_relay_accepts_only_complete_requests_for_its_own_attributes);
     tcase_add_test(tests, a_holder_leaves_before_its_repair);
     tcase_add_test(tests, a_promotion_seals_before_a_start);
     tcase_add_test(tests, a_restored_record_outranks_the_lost_changes);
