@@ -244,6 +244,11 @@ class Review(LabTest):
         self.lab.run("node1", "muster", "api", "ticket", "name=site", "value=revoke")
         return self.update, "rsc_ticket needs-site site: web loss-policy=fence"
 
+    def case_outdated(self):
+        self.define("mail", more="meta is-managed=false")
+        self.good("--wait", "configure", "delete", "mail")
+        return self.update, f"primitive mail {DUMMY}"
+
     def case_job_loss(self):
         job = self.good("job", "submit", "--once", "--node", "node2", "--", "sleep", "1000").strip()
         self.addCleanup(self.good, "job", "cancel", job)

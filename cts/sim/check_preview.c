@@ -13,6 +13,7 @@
 #include "cts/sim/sim.h"
 #include "replica/state_dump.h"
 #include "review/caveat.h"
+#include "review/review.h"
 
 enum { CHANGES_COUNT = 8, POLL_US = 250000, CALM_US = 2500000 };
 
@@ -109,6 +110,7 @@ preview_request(struct mu_sim *sim, uint32_t node, const struct mu_request *requ
     struct mu_arena *arena = &sim->checks.scratch;
     uint32_t coordinator = mu_core_get_coordinator(sim->nodes[node].core);
     int64_t wall_ms = mu_sim_node_wall_ms(sim, coordinator);
+    struct mu_review review = {.arena = arena, .host.now_ms = wall_ms};
     struct mu_review_outcome *outcome;
     struct mu_state *state;
     struct mu_span dump;
@@ -119,11 +121,18 @@ preview_request(struct mu_sim *sim, uint32_t node, const struct mu_request *requ
                   mu_arena_new_child(arena, arena->size_max));
     dump = mu_state_dump_encode(mu_core_get_state(sim->nodes[node].core), coordinator, "", arena);
     mu_assert(mu_state_dump_decode(dump, "", state, &coordinator) == 0);
-    outcome = mu_outcome_apply(state, request, coordinator, wall_ms, arena);
-    self->is_refusal_previewed = outcome->error != 0;
-    if (outcome->after) {
+    self->is_refusal_previewed = mu_review_propose_request(&review, state, coordinator, request,
+                                                           &(struct mu_errbuf){0}) < 0 ||
+                                 !review.outcome->applied;
+    outcome = review.outcome;
+    if (!self->is_refusal_previewed) {
+        const mu_review_findings findings = mu_review_run(&review);
         int64_t change_ms = mu_outcome_get_plan(outcome)->next_change_ms;
 
+        if (review.obstacle || mu_review_find_objection(&findings)) {
+            mu_sim_fail(sim, "the review has not passed a valid change: %s",
+                        findings.items[findings.count - 1].diagnostic.message);
+        }
         record_disruptions(sim, outcome);
         self->depends_on_timing = mu_caveat_depends_on_timing(outcome);
         if (change_ms != INT64_MAX) {

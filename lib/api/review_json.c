@@ -50,8 +50,8 @@ mu_review_json_read_options(const json_t *request, struct mu_review_options *ret
     int can_ask = 0;
     const bool is_valid =
         !json_is_object(fields) ||
-        json_unpack(fields, "{s?s, s?b, s?b, s?s!}", "entrance", &entrance, "force", &is_forced,
-                    "ask", &can_ask, "objects", &objects) == 0;
+        json_unpack_ex(fields, NULL, 0, "{s?s, s?b, s?b, s?s!}", "entrance", &entrance, "force",
+                       &is_forced, "ask", &can_ask, "objects", &objects) == 0;
 
     for (unsigned i = 0; is_valid && i < MU_COUNT(entrance_names); i++) {
         if (mu_text_equal(entrance, entrance_names[i])) {

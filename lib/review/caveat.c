@@ -7,6 +7,7 @@
 #include "model/lookup.h"
 #include "replica/earlier.h"
 #include "replica/safety.h"
+#include "review/rule.h"
 #include "sched/intent.h"
 
 static bool
@@ -102,19 +103,14 @@ describe_addition(const struct mu_review_outcome *outcome, const struct mu_earli
     return NULL;
 }
 
-mu_caveats
-mu_caveat_list_warnings(const struct mu_review_outcome *outcome)
+static mu_caveats
+list_outdated(const struct mu_review_outcome *outcome)
 {
     const struct mu_config *config = outcome->after->config;
     struct mu_arena *arena = outcome->arena;
     MU_VEC(struct mu_earlier_lookup) added = {0};
     mu_caveats list = {0};
 
-    for (size_t i = 0; i < outcome->fencings.count; i++) {
-        if (outcome->fencings.items[i].warning) {
-            *mu_vec_add(arena, &list) = outcome->fencings.items[i].warning;
-        }
-    }
     if (!outcome->state || !outcome->before) {
         return list;
     }
@@ -141,6 +137,30 @@ mu_caveat_list_warnings(const struct mu_review_outcome *outcome)
         }
     }
     return list;
+}
+
+mu_caveats
+mu_caveat_list_warnings(const struct mu_review_outcome *outcome)
+{
+    struct mu_arena *arena = outcome->arena;
+    mu_caveats list = list_outdated(outcome);
+
+    for (size_t i = 0; i < outcome->fencings.count; i++) {
+        if (outcome->fencings.items[i].warning) {
+            *mu_vec_add(arena, &list) = outcome->fencings.items[i].warning;
+        }
+    }
+    return list;
+}
+
+void
+mu_rule_check_outdated(struct mu_review *review)
+{
+    const mu_caveats list = list_outdated(review->outcome);
+
+    for (size_t i = 0; i < list.count; i++) {
+        (void)mu_rule_report(review, NULL, list.items[i]);
+    }
 }
 
 static bool

@@ -48,9 +48,8 @@ mu_review_options_for_edit(const struct mu_cib_edit *edit)
     return options;
 }
 
-/* Returns false if the command has presented 'text' before. */
-static bool
-finding_record(struct mu_tool *tool, const char *text)
+bool
+mu_review_record_finding(struct mu_tool *tool, const char *text)
 {
     if (MU_ANY(one, tool->findings.items, tool->findings.count, strcmp(*one, text) == 0)) {
         return false;
@@ -87,7 +86,7 @@ mu_review_present(struct mu_tool *tool, const json_t *diagnostics)
         const enum mu_review_action action = mu_review_json_read_action(one);
         const char *text = mu_field_text_or(one, "text", "");
 
-        if (action < MU_REVIEW_REFUSE && !finding_record(tool, text)) {
+        if (action < MU_REVIEW_REFUSE && !mu_review_record_finding(tool, text)) {
             continue;
         }
         mu_diagnostic_annotate(tool, json_pack("{s:[o]}", "diagnostics", json_deep_copy(one)));

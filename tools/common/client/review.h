@@ -16,6 +16,9 @@
 /* Returns the options for the review of 'edit'. */
 struct mu_review_options mu_review_options_for_edit(const struct mu_cib_edit *edit);
 
+/* Records that the command prints 'text'. Returns false if it has done so before. */
+bool mu_review_record_finding(struct mu_tool *tool, const char *text);
+
 /* Handles 'diagnostics' of a response, which may be null. */
 MU_NODISCARD int mu_review_present(struct mu_tool *tool, const json_t *diagnostics);
 

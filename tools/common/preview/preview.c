@@ -25,6 +25,7 @@
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/scrub.h"
 #include "tools/common/cli/table.h"
+#include "tools/common/client/review.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/common/config/xml.h"
 #include "tools/common/preview/audit_run.h"
@@ -758,7 +759,7 @@ disruptions_json(struct mu_review_outcome *outcome)
 }
 
 void
-mu_preview_add_outcome(const struct mu_tool *tool, struct mu_review_outcome *outcome,
+mu_preview_add_outcome(struct mu_tool *tool, struct mu_review_outcome *outcome,
                        const char *move, json_t *answer, struct mu_text_buffer *text)
 {
     struct mu_plan_chain chain = *mu_outcome_get_chain(outcome);
@@ -769,7 +770,9 @@ mu_preview_add_outcome(const struct mu_tool *tool, struct mu_review_outcome *out
     if (!answer) {
         write_chain(tool, &chain, move, text);
         for (size_t i = 0; i < warnings.count; i++) {
-            mu_text_buffer_add(text, "warning: %s\n", warnings.items[i]);
+            if (mu_review_record_finding(tool, warnings.items[i])) {
+                mu_text_buffer_add(text, "warning: %s\n", warnings.items[i]);
+            }
         }
         for (size_t i = 0; i < limits.count; i++) {
             mu_text_buffer_add(text, "note: %s\n", limits.items[i]);

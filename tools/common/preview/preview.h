@@ -58,7 +58,7 @@ json_t *mu_preview_plan_json(struct mu_arena *arena,
 
 /* Adds all plans and caveats of 'outcome', whose plan has reasons, to 'answer' or else to 'text'.
  * 'move' describes the next move of load balancing, or is null. */
-void mu_preview_add_outcome(const struct mu_tool *tool, struct mu_review_outcome *outcome,
+void mu_preview_add_outcome(struct mu_tool *tool, struct mu_review_outcome *outcome,
                             const char *move, json_t *answer, struct mu_text_buffer *text);
 
 #endif /* MU_TOOLS_COMMON_PREVIEW_H */

@@ -7,7 +7,6 @@
 
 #include "base/array.h"
 #include "base/vec.h"
-#include "review/caveat.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
@@ -46,7 +45,6 @@ struct report {
     MU_VEC(struct step) steps; /* In the order of the plan, then of time. */
     json_int_t last_note;      /* Of the journal before the change. */
     const char *alarm;         /* A loss of failure tolerance, or null. */
-    mu_caveats warnings;
     const char *revision;      /* That was made. */
     bool has_settled;
     bool is_complete; /* The journal still held everything. */
@@ -101,7 +99,6 @@ foresee(struct apply *apply, const struct mu_cib_edit *edit,
         return code;
     }
     report->alarm = mu_audit_run_alarm(tool, mu_cib_edit_before(edit), outcome.after);
-    report->warnings = mu_caveat_list_warnings(&outcome);
     chain = mu_outcome_get_chain(&outcome);
     for (uint32_t i = 0; i < chain->count; i++) {
         steps_add(tool, &chain->steps[i], i > 0, report);
@@ -157,9 +154,6 @@ apply_once(struct apply *apply, struct mu_cib_edit *edit,
     /* After a concurrent change, as by an agent, the audit has compared unrelated states. */
     if (report->alarm && !edit->was_refused) {
         mu_tool_warn(tool, "%s", report->alarm);
-    }
-    for (size_t i = 0; edit->revision && i < report->warnings.count; i++) {
-        mu_tool_warn(tool, "%s", report->warnings.items[i]);
     }
     report->revision = edit->revision;
     return code;

@@ -156,7 +156,7 @@ change_typed(struct mu_cib_edit *edit, void *context)
                                          strlen(typed->text), &options);
 
     edit->is_whole = strcmp(typed->keyword, "erase") == 0;
-    edit->review = (struct mu_review_options){.entrance = MU_ENTRANCE_FILE, .objects = typed->removed};
+    edit->review.objects = typed->removed;
     if (!code && mu_names_is_among(typed->keyword, "delete rm rename erase modgroup")) {
         edit->review.entrance = MU_ENTRANCE_REMOVAL;
         code = mu_declare_mark_removal(edit);
