@@ -301,8 +301,7 @@ class Review(LabTest):
             response = json.loads(self.run_as(
                 user, "muster", "--format=json", "api", "procedure-control", "action=start", "kind=drain", "owner=1",
                 "node=node2", "duration_ms=60000", "drain={}"))
-            self.assertEqual([(one["code"], one["action"]) for one in response["diagnostics"]],
-                             [("no-writes", "reject")])
+            self.assertIn("would accept no writes", response["error"])
 
     def test_force_does_not_store_what_kills_the_review(self):
         daemon = self.lab.shell("node1", "pgrep -ox musterd")

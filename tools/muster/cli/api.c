@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
@@ -104,10 +103,6 @@ request_send(struct mu_tool *tool, struct mu_connection *ipc, int argc, char **a
         return code;
     }
     code = mu_client_ask_on(tool, ipc, request, timeout_ms, &answer);
-    if (answer.diagnostics) {
-        mu_diagnostic_annotate(
-            tool, json_pack("{s:o}", "diagnostics", json_loads(answer.diagnostics, 0, NULL)));
-    }
     if (!code && mu_field_is_true(answer.result, "subscribed")) {
         code = events_follow(tool, ipc);
     } else if (!code) {
