@@ -724,7 +724,7 @@ snapshot_take(void *user, struct mu_arena *arena, struct mu_audit_facts *facts)
 
     *facts = mu_hazard_read_audit_facts(hazards, arena);
     json_decref(hazards);
-    if (facts->votes) {
+    if (facts->votes && !mu_core_is_planning_suspended(driver->core)) {
         snapshot = mu_core_make_snapshot(driver->core, arena, mu_clock_wall_ms());
     }
     return snapshot && !mu_suspension_find_cause(arena, snapshot) ? snapshot : NULL;

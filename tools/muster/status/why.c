@@ -1124,6 +1124,9 @@ mu_muster_why_run(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
+    if (answer.plan->suspension && answer.plan->instances_count == 0) {
+        return mu_tool_fail(tool, "%s", answer.plan->warnings[0]);
+    }
     answer.snapshot = snapshot;
     answer.config = snapshot->config;
     answer.why = (struct mu_why){&tool->arena, answer.snapshot, answer.plan};
