@@ -103,6 +103,7 @@ START_TEST(test_patterns)
         "^([a-z]+-)+([0-9]+)?$",
         "!.*",
         "(.*)*",
+        "([a-z]*|[0-9]*)+",
         "w+++",
         "[]++++++++++++++++++++]",
         "[[:alpha:]++++++++++++++++++++]",
@@ -117,6 +118,8 @@ START_TEST(test_patterns)
                                          "(\\b){40}",
                                          "(a*){1,}{1,}{1,}{1,}{1,}{1,}{1,}{1,}",
                                          "(^|$)*",
+                                         "(^b|)+",
+                                         "(()|a.|)*",
                                          "[{](a*)\\1}",
                                          "(w+++++++++++++++++){0}"};
 
@@ -171,6 +174,25 @@ START_TEST(test_a_smaller_excess_has_a_smaller_estimate)
     configure(CLONE("1000"), "");
     after = mu_plan_limit_estimate(&lone.arena, snapshot_make());
     ck_assert(before.excess && after.excess && after.size < before.size);
+}
+END_TEST
+
+START_TEST(test_references_count_as_expanded)
+{
+    struct mu_text_buffer text;
+    struct mu_plan_estimate estimate;
+
+    start(3);
+    mu_text_buffer_init(&text, &lone.arena);
+    mu_text_buffer_add(&text, "<op_defaults><meta_attributes id='d'>" PAIR("long", "%0*d"),
+                       MU_VALUE_SIZE_MAX / 2, 0);
+    for (unsigned i = 0; i < MU_PLAN_CONFIG_SIZE_MAX / (MU_VALUE_SIZE_MAX / 2); i++) {
+        mu_text_buffer_add(&text, "<nvpair id-ref='long'/>");
+    }
+    mu_text_buffer_add(&text, "</meta_attributes></op_defaults>");
+    configure("", text.data);
+    estimate = mu_plan_limit_estimate(&lone.arena, snapshot_make());
+    ck_assert(estimate.excess && !estimate.is_unplannable);
 }
 END_TEST
 
@@ -288,6 +310,7 @@ main(void)
     tcase_add_loop_test(tests, test_a_stored_excess_suspends_planning_until_it_is_removed, 0,
                         MU_COUNT(oversized));
     tcase_add_test(tests, test_a_smaller_excess_has_a_smaller_estimate);
+    tcase_add_test(tests, test_references_count_as_expanded);
     tcase_add_test(tests, test_only_the_status_makes_a_large_cluster_exceed_the_limit);
     tcase_add_loop_test(tests, test_a_crash_loop_ends_by_change_cleanup_or_time, 0, 3);
     tcase_add_test(tests, test_a_further_crash_omits_the_resources_and_a_retry_waits);

@@ -439,6 +439,7 @@ struct mu_config {
     const char *feature_set;     /* crm_feature_set, or null. */
     const struct mu_config_alert *alerts;
     uint32_t alerts_count;
+    size_t expanded_size;        /* The memory that reading took, in bytes. */
     bool has_references;         /* An id-ref makes one element say what another does. */
     const struct mu_diagnostic *warnings; /* Suspicious, or left out in LENIENT mode. */
     uint32_t warnings_count;

@@ -118,6 +118,7 @@ mu_config_read(struct mu_arena *arena, const struct mu_doc *doc,
     struct mu_arena scratch;
     struct mu_config_reader reader = {
         .arena = arena, .strictness = strictness, .err = err};
+    const size_t used_before = arena->used;
     size_t room = arena->size_max - arena->used;
 
     room = room > ARENA_MARGIN ? room - ARENA_MARGIN : 0;
@@ -145,6 +146,7 @@ mu_config_read(struct mu_arena *arena, const struct mu_doc *doc,
         mu_config_alerts_read(&reader);
         (void)mu_config_reader_may_go_on(&reader);
     }
+    reader.config->expanded_size = arena->used - used_before + scratch.used;
     mu_arena_done(&scratch);
     if (reader.result < 0) {
         return reader.result;

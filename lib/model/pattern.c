@@ -22,7 +22,8 @@ struct fragment {
     uint64_t head;    /* Paths from the entry to any state. */
     uint64_t tail;    /* Paths from any state to the exit. */
     uint64_t paths;   /* Paths between any two states. */
-    bool has_anchor;  /* An anchor is on a path from the entry to the exit. */
+    uint64_t bars;    /* The number of "|" operators; a repeated one counts again. */
+    bool has_anchor;
 };
 
 struct parser {
@@ -33,8 +34,8 @@ struct parser {
 
 static const struct fragment EMPTY = {.through = 1};
 static const struct fragment CHARACTER = {.states = 1, .head = 1, .paths = 1};
-static const struct fragment JUNCTION = {1, 1, 1, 1, 1, false};
-static const struct fragment ANCHOR = {1, 2, 1, ANCHOR_WEIGHT, 1, true};
+static const struct fragment JUNCTION = {1, 1, 1, 1, 1, 0, false};
+static const struct fragment ANCHOR = {1, 2, 1, ANCHOR_WEIGHT, 1, 0, true};
 
 static struct fragment
 concatenate(struct parser *parser, struct fragment first, struct fragment then)
@@ -43,9 +44,10 @@ concatenate(struct parser *parser, struct fragment first, struct fragment then)
                             .through = first.through * then.through,
                             .head = first.head + first.through * then.head,
                             .tail = then.tail + first.tail * then.through,
-                            .paths = first.paths + then.paths + first.tail * then.head};
+                            .paths = first.paths + then.paths + first.tail * then.head,
+                            .bars = first.bars + then.bars,
+                            .has_anchor = first.has_anchor || then.has_anchor};
 
-    both.has_anchor = both.through > 0 && (first.has_anchor || then.has_anchor);
     parser->is_too_complex |= both.states > STATES_MAX || both.paths + both.tail > PATHS_MAX;
     return both;
 }
@@ -56,14 +58,16 @@ alternate(struct parser *parser, struct fragment one, struct fragment other)
     return concatenate(parser, JUNCTION,
                        (struct fragment){one.states + other.states, one.through + other.through,
                                          one.head + other.head, one.tail + other.tail,
-                                         one.paths + other.paths,
+                                         one.paths + other.paths, one.bars + other.bars,
                                          one.has_anchor || other.has_anchor});
 }
 
 static struct fragment
 loop_make(struct parser *parser, struct fragment body)
 {
-    parser->is_too_complex |= body.has_anchor;
+    /* regexec() can loop forever on such a body, as in "(^a|)+" and "(|a||)*". */
+    parser->is_too_complex |=
+        (body.through > 0 && body.has_anchor) || (body.through > 1 && body.bars > 1);
     body.paths += body.tail * body.head;
     if (body.through > 0) {
         body.through *= LOOP_WEIGHT;
@@ -113,6 +117,7 @@ repetition_read(struct parser *parser, struct fragment operand)
     for (unsigned i = 0; i < least && !parser->is_too_complex; i++) {
         rest = concatenate(parser, operand, rest);
     }
+    rest.bars += operand.bars;
     return rest;
 }
 
@@ -163,6 +168,7 @@ expression_read(struct parser *parser)
 
         if (*parser->at == '|') {
             parser->at++;
+            branch.bars++;
             return alternate(parser, branch, expression_read(parser));
         }
         if (*parser->at == '(') {

@@ -258,6 +258,17 @@ size_report(struct mu_arena *arena, const struct tally *tally, const char *what,
             .advice = "lower clone-max, set notify=false, or remove resources or constraints"});
 }
 
+static const struct mu_diagnostic *
+expansion_report(struct mu_arena *arena, const struct mu_config *config)
+{
+    return diagnostic_make(
+        arena, &(struct tally){0},
+        mu_text_make(arena, "the expanded configuration needs %zu MiB of memory (limit %d MiB)",
+                     config->expanded_size / MIB + 1, MU_PLAN_CONFIG_SIZE_MAX / MIB),
+        (struct mu_remedies){
+            .advice = "use fewer or smaller templates, tags, bundles or id-ref attributes"});
+}
+
 struct mu_plan_estimate
 mu_plan_limit_estimate(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 {
@@ -282,6 +293,11 @@ mu_plan_limit_estimate(struct mu_arena *arena, const struct mu_snapshot *snapsho
         estimate.excess = size_report(arena, &estimator.memory, "of memory", MU_PLAN_MEMORY_MAX);
     } else if (estimator.message.total > MU_PLAN_SIZE_MAX) {
         estimate.excess = size_report(arena, &estimator.message, "as a message", MU_PLAN_SIZE_MAX);
+    }
+    if (snapshot->config->expanded_size > MU_PLAN_CONFIG_SIZE_MAX) {
+        estimate.size += snapshot->config->expanded_size;
+        estimate.excess =
+            estimate.excess ? estimate.excess : expansion_report(arena, snapshot->config);
     }
     return estimate;
 }

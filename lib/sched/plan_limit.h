@@ -15,6 +15,7 @@
 
 enum {
     MU_PLAN_MEMORY_MAX = 1 << 30,
+    MU_PLAN_CONFIG_SIZE_MAX = 256 << 20, /* Every member holds the expanded configuration. */
     MU_PLAN_SIZE_MAX = 64 << 20, /* The encoded plan is also a part of each state transfer. */
 };
 
