@@ -10,7 +10,7 @@ static const int64_t EPOCH_MS = 1790000000000;
 static void
 effect_answer(struct mu_lone_core *lone, const struct mu_effect *effect)
 {
-    struct mu_event answer = {0};
+    struct mu_event answer;
 
     if (effect->type == MU_EFFECT_PERSIST) {
         answer = (struct mu_event){.type = MU_EVENT_STORED,

@@ -196,6 +196,25 @@ START_TEST(test_references_count_as_expanded)
 }
 END_TEST
 
+START_TEST(test_unique_instances_are_limited_without_notifications)
+{
+    static const char defaults[] =
+        "<rsc_defaults><meta_attributes id='d'>" PAIR("clone-max", "1024")
+            PAIR("globally-unique", "true") "</meta_attributes></rsc_defaults>";
+    const int count = MU_PLAN_UNIQUE_COUNT_MAX / 1024 + _i;
+    struct mu_text_buffer text;
+
+    start(3);
+    mu_text_buffer_init(&text, &lone.arena);
+    for (int i = 0; i < count; i++) {
+        mu_text_buffer_add(&text, "<clone id='c%d'>" PRIMITIVE("r%d") "</clone>", i, i);
+    }
+    configure(text.data, defaults);
+    ck_assert_int_eq(mu_plan_limit_estimate(&lone.arena, snapshot_make()).excess != NULL, _i);
+    ck_assert_uint_eq(mu_sched_plan(&lone.arena, snapshot_make(), 0)->before_count, 0);
+}
+END_TEST
+
 START_TEST(test_only_the_status_makes_a_large_cluster_exceed_the_limit)
 {
     static const struct mu_pair red = {"#health-disk", "red"};
@@ -311,6 +330,7 @@ main(void)
                         MU_COUNT(oversized));
     tcase_add_test(tests, test_a_smaller_excess_has_a_smaller_estimate);
     tcase_add_test(tests, test_references_count_as_expanded);
+    tcase_add_loop_test(tests, test_unique_instances_are_limited_without_notifications, 0, 2);
     tcase_add_test(tests, test_only_the_status_makes_a_large_cluster_exceed_the_limit);
     tcase_add_loop_test(tests, test_a_crash_loop_ends_by_change_cleanup_or_time, 0, 3);
     tcase_add_test(tests, test_a_further_crash_omits_the_resources_and_a_retry_waits);

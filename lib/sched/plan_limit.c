@@ -41,8 +41,10 @@ struct estimator {
     uint64_t probed_count; /* Probes whose results the status has, and that are not deducted yet. */
     uint64_t pairs_count;  /* The pairs of resources that sets have expanded to. */
     uint64_t red_count;    /* Nodes whose health gives each resource a location. */
+    uint64_t copies_count;
     struct tally memory;
     struct tally message;
+    struct tally unique;   /* Counts the primitives of globally unique clones. */
     struct tally patterns; /* Counts those that are too complex. */
 };
 
@@ -68,6 +70,14 @@ tally_add(struct tally *tally, struct share share)
     }
 }
 
+static bool
+is_red(const struct mu_status_node *node)
+{
+    return MU_ANY(pair, node->attributes, node->attributes_count,
+                  strncmp(pair->name, "#health", strlen("#health")) == 0 &&
+                      mu_text_equal_or_null(pair->value, "red"));
+}
+
 static void
 nodes_count(struct estimator *estimator)
 {
@@ -84,9 +94,7 @@ nodes_count(struct estimator *estimator)
             estimator->members_count++;
             estimator->probed_count += node->resources_count;
         }
-        if (is_red_banned && MU_ANY(pair, node->attributes, node->attributes_count,
-                                    strncmp(pair->name, "#health", strlen("#health")) == 0 &&
-                                        mu_text_equal_or_null(pair->value, "red"))) {
+        if (is_red_banned && is_red(node)) {
             estimator->red_count++;
         }
     }
@@ -127,6 +135,7 @@ primitive_estimate(struct estimator *estimator, const struct mu_config_resource 
     uint64_t parameters = 0;
 
     estimator->probed_count -= probed;
+    estimator->copies_count += instances->count > 1 ? instances->count - 1 : 0;
     for (uint32_t i = 0; i < primitive->ops_count; i++) {
         operations += primitive->ops[i].interval_ms > 0 ? 1 : 0;
     }
@@ -163,6 +172,10 @@ resource_estimate(struct estimator *estimator, uint32_t top)
         index++;
     } while (index < config->resources_count && config->resources[index].parent != MU_CONFIG_NONE);
     tally_add(&estimator->memory, share);
+    if (instances.is_unique) {
+        share.size = instances.count * primitives;
+        tally_add(&estimator->unique, share);
+    }
     if (instances.is_notified) {
         /* Each start, and the notification after it, lists the inactive and starting instances. */
         share.size = 2 * instances.active_count * primitives *
@@ -280,6 +293,7 @@ mu_plan_limit_estimate(struct mu_arena *arena, const struct mu_snapshot *snapsho
     config_estimate(&estimator, snapshot->config);
     estimate.size =
         estimator.memory.total + estimator.message.total + patterns->total * MU_PLAN_MEMORY_MAX;
+    estimate.copies_count = estimator.copies_count;
     estimate.exceeds_memory = estimator.memory.total > MU_PLAN_MEMORY_MAX;
     estimate.is_unplannable = estimate.exceeds_memory || patterns->total > 0 ||
                               estimator.message.largest.size > MU_PLAN_SIZE_MAX;
@@ -293,6 +307,15 @@ mu_plan_limit_estimate(struct mu_arena *arena, const struct mu_snapshot *snapsho
         estimate.excess = size_report(arena, &estimator.memory, "of memory", MU_PLAN_MEMORY_MAX);
     } else if (estimator.message.total > MU_PLAN_SIZE_MAX) {
         estimate.excess = size_report(arena, &estimator.message, "as a message", MU_PLAN_SIZE_MAX);
+    } else if (estimator.unique.total > MU_PLAN_UNIQUE_COUNT_MAX) {
+        estimate.excess = diagnostic_make(
+            arena, &estimator.unique,
+            mu_text_make(
+                arena,
+                "globally unique clones have %llu instances of primitives (limit %d); resource \"%s\" has the most",
+                (unsigned long long)estimator.unique.total, MU_PLAN_UNIQUE_COUNT_MAX,
+                estimator.unique.largest.id),
+            (struct mu_remedies){.advice = "lower clone-max"});
     }
     if (snapshot->config->expanded_size > MU_PLAN_CONFIG_SIZE_MAX) {
         estimate.size += snapshot->config->expanded_size;

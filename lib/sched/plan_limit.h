@@ -16,6 +16,7 @@
 enum {
     MU_PLAN_MEMORY_MAX = 1 << 30,
     MU_PLAN_CONFIG_SIZE_MAX = 256 << 20, /* Every member holds the expanded configuration. */
+    MU_PLAN_UNIQUE_COUNT_MAX = 16384,    /* Each unique instance is probed on every node. */
     MU_PLAN_SIZE_MAX = 64 << 20, /* The encoded plan is also a part of each state transfer. */
 };
 
@@ -24,8 +25,9 @@ struct mu_plan_estimate {
     /* The limit that a start of all resources would exceed, with the object that contributes most
      * and the remedy; or null. A change that does not increase 'size' should still be accepted. */
     const struct mu_diagnostic *excess;
-    bool is_unplannable; /* The scheduler must not try, even if most resources run already. */
-    bool exceeds_memory; /* The scheduler would abort. */
+    uint64_t copies_count; /* The instances of primitives in clones, apart from each first. */
+    bool is_unplannable;   /* The scheduler must not try, even if most resources run already. */
+    bool exceeds_memory;   /* The scheduler would abort. */
 };
 
 /* Takes time in proportion to the configuration. Allocates only if a limit is exceeded. */

@@ -6,6 +6,9 @@
 #include "sched/bare.h"
 #include "sched/plan_limit.h"
 
+/* To render more instances can take as much time and memory as the plan. */
+enum { SHOWN_COPIES_MAX = 8192 };
+
 const char *
 mu_suspension_format(enum mu_suspension suspension)
 {
@@ -31,11 +34,12 @@ attribute_find(const struct mu_snapshot *snapshot)
 }
 
 static bool
-omits_resources(const struct mu_snapshot *snapshot)
+omits_resources(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 {
     return snapshot->suspension == MU_SUSPENSION_RESOURCES ||
            mu_text_equal_or_null(attribute_find(snapshot),
-                                 mu_suspension_format(MU_SUSPENSION_RESOURCES));
+                                 mu_suspension_format(MU_SUSPENSION_RESOURCES)) ||
+           mu_plan_limit_estimate(arena, snapshot).copies_count > SHOWN_COPIES_MAX;
 }
 
 const struct mu_diagnostic *
@@ -54,9 +58,8 @@ mu_suspension_find_cause(struct mu_arena *arena, const struct mu_snapshot *snaps
         .code = MU_CODE_PLANNING,
         .object = "cluster",
         .message = mu_text_make(
-            arena, "musterd on %s has failed repeatedly with the current configuration%s",
-            is_published ? snapshot->status->nodes[snapshot->coordinator].name : "this node",
-            omits_resources(snapshot) ? ", and cannot show the state of resources" : ""),
+            arena, "musterd on %s has failed repeatedly with the current configuration",
+            is_published ? snapshot->status->nodes[snapshot->coordinator].name : "this node"),
         .remedies.advice = "any configuration change resumes planning, without a preview; to "
                            "try again without a change, run \"muster resource cleanup\""};
     return cause;
@@ -92,7 +95,7 @@ mu_suspension_make_plan(struct mu_arena *arena, const struct mu_snapshot *snapsh
                         const struct mu_diagnostic *cause)
 {
     const struct mu_snapshot *input =
-        omits_resources(snapshot) ? resources_omit(arena, snapshot) : snapshot;
+        omits_resources(arena, snapshot) ? resources_omit(arena, snapshot) : snapshot;
     struct mu_plan *plan =
         mu_arena_copy(arena, mu_bare_plan(arena, input, MU_SCHED_STATE, annotator), sizeof(*plan));
     struct mu_plan_placement *after =
@@ -103,6 +106,13 @@ mu_suspension_make_plan(struct mu_arena *arena, const struct mu_snapshot *snapsh
         if (after[i].node == MU_PLAN_NONE && !after[i].is_disabled) {
             after[i].reason = "it might be running: nothing is probed while planning is suspended";
         }
+    }
+    if (input != snapshot) {
+        struct mu_diagnostic *extended = mu_arena_copy(arena, cause, sizeof(*cause));
+
+        extended->message =
+            mu_text_make(arena, "%s; the state of resources is not shown", cause->message);
+        cause = extended;
     }
     warnings[0] = mu_text_make(arena, "planning is suspended: %s; %s", cause->message,
                                cause->remedies.advice);
