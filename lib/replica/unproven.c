@@ -343,6 +343,12 @@ mu_unproven_on_view(struct mu_state *state)
     }
 }
 
+static bool
+has_block(const struct mu_state_unproven *list, uint64_t key)
+{
+    return MU_ANY(block, list->blocks, list->blocks_count, block->key == key);
+}
+
 /* A quarter of the space is reserved for blocked resources, which would have every node fenced. */
 struct mu_state_unproven
 mu_unproven_list_stored(const struct mu_state *state, struct mu_arena *arena, size_t size_max)
@@ -359,8 +365,7 @@ mu_unproven_list_stored(const struct mu_state *state, struct mu_arena *arena, si
         const struct mu_state_new_agent *agent = &all->agents[i];
 
         if (agent->store_ms == 0 && size + row_size <= size_max &&
-            (size < size_max / 4 * 3 ||
-             MU_ANY(block, all->blocks, all->blocks_count, block->key == agent->key))) {
+            (size < size_max / 4 * 3 || has_block(all, agent->key))) {
             list.agents[list.agents_count++] = *agent;
             size += row_size;
         }
