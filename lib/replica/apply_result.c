@@ -18,6 +18,7 @@
 #include "replica/former_params.h"
 #include "replica/guest_record.h"
 #include "replica/inactive_set.h"
+#include "replica/removed.h"
 #include "replica/runner.h"
 #include "replica/unproven.h"
 
@@ -367,6 +368,25 @@ mu_apply_count_crash(struct mu_apply *apply, uint32_t node_id, const char *resou
     }
 }
 
+/* A resource can be removed during the probe by its new agent, which cannot see what a former
+ * agent runs. Each agent gets its own stop instead. */
+static bool
+is_late_probe(const struct mu_state *state, const struct mu_pending_op *flight)
+{
+    const struct mu_state_history *last;
+
+    if (state->removed_count == 0 || flight->op.interval_ms > 0 ||
+        mu_state_level(state) < MU_FEATURE_LATE_PROBE || !replaces_presumption(state, flight) ||
+        mu_state_find_primitive(state->config, flight->op.resource) != MU_CONFIG_NONE) {
+        return false;
+    }
+    last = mu_evidence_find_last_op(state, flight->node_id, flight->op.resource);
+    return MU_ANY(one, state->removed, state->removed_count,
+                  mu_text_equal(one->resource, flight->op.resource) &&
+                      mu_removed_has_agent(one, &last->agent) &&
+                      !mu_removed_has_agent(one, &flight->agent));
+}
+
 /* Ends 'flight' if its result is not to be recorded, and returns whether it has. */
 static bool
 result_discard(struct mu_apply *apply, const struct mu_pending_op *flight,
@@ -377,7 +397,8 @@ result_discard(struct mu_apply *apply, const struct mu_pending_op *flight,
     } else if (mu_former_agent_is_probe(apply->state, flight) &&
                mu_former_agent_probe_found_inactive(result)) {
         mu_former_agent_on_result(apply, flight, result);
-    } else if (!mu_former_params_on_result(apply, flight, result)) {
+    } else if (!mu_former_params_on_result(apply, flight, result) &&
+               !is_late_probe(apply->state, flight)) {
         return false;
     }
     mu_state_remove_pending_op(apply->state, flight->op_id);

@@ -92,6 +92,8 @@ enum {
 
     /* A failed stop blocks a resource that has never run, and fences no node; see unproven.h. */
     MU_FEATURE_UNPROVEN = 10,
+    /* A probe does not replace the presumption that another agent runs a removed resource. */
+    MU_FEATURE_LATE_PROBE = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
