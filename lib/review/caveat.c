@@ -226,25 +226,26 @@ outlasts_move(const struct mu_config *config, const struct mu_overrides *overrid
                       !mu_intent_is_descendant(config, action->primitive, one->resource));
 }
 
+static bool
+is_interrupted(struct mu_arena *arena, const struct mu_plan_step *step)
+{
+    const struct mu_config *config = step->snapshot->config;
+    const struct mu_overrides overrides = mu_override_list(arena, config);
+    const struct mu_plan *plan = step->expected;
+    const struct mu_action *event =
+        MU_FIND(one, plan->actions, plan->actions_count, changes_nodes(one));
+
+    return MU_ANY(one, plan->actions, plan->actions_count,
+                  places_resource(one) &&
+                      ((event && one != event) || outlasts_move(config, &overrides, one)));
+}
+
 bool
 mu_caveat_depends_on_timing(struct mu_review_outcome *outcome)
 {
     const struct mu_plan_chain *chain = mu_outcome_get_chain(outcome);
 
-    for (uint32_t i = 0; i < chain->count; i++) {
-        const struct mu_config *config = chain->steps[i].snapshot->config;
-        const struct mu_overrides overrides = mu_override_list(outcome->arena, config);
-        const struct mu_plan *plan = chain->steps[i].expected;
-        const struct mu_action *event =
-            MU_FIND(one, plan->actions, plan->actions_count, changes_nodes(one));
-
-        if (MU_ANY(one, plan->actions, plan->actions_count,
-                   places_resource(one) &&
-                       ((event && one != event) || outlasts_move(config, &overrides, one)))) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(step, chain->steps, chain->count, is_interrupted(outcome->arena, step));
 }
 
 mu_caveats

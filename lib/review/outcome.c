@@ -17,10 +17,14 @@
 static bool
 is_state_known(const struct mu_status_resource *resource)
 {
-    return MU_ANY(op, resource->ops, resource->ops_count,
-                  !op->is_failure && op->call_id > 0 &&
-                      !MU_ANY(other, resource->ops, resource->ops_count,
-                              other->is_failure && other->call_id >= op->call_id));
+    int32_t failure = 0;
+
+    for (uint32_t i = 0; i < resource->ops_count; i++) {
+        if (resource->ops[i].is_failure && resource->ops[i].call_id > failure) {
+            failure = resource->ops[i].call_id;
+        }
+    }
+    return MU_ANY(op, resource->ops, resource->ops_count, op->call_id > failure);
 }
 
 static struct mu_status_resource
@@ -241,6 +245,13 @@ instance_name(const struct mu_action *action)
     return action->instance ? action->instance : action->op.resource;
 }
 
+static bool
+has_fencing(const mu_disruptions *list, const char *node)
+{
+    return MU_ANY(one, list->items, list->count,
+                  one->kind == MU_DISRUPTION_FENCE && strcmp(one->node, node) == 0);
+}
+
 static void
 add_disruptions(struct mu_arena *arena, const struct mu_plan_step *step, mu_disruptions *list)
 {
@@ -267,8 +278,7 @@ add_disruptions(struct mu_arena *arena, const struct mu_plan_step *step, mu_disr
         if (one.kind != MU_DISRUPTION_FENCE) {
             one.resource = action->op.resource;
             one.primitive = action->primitive;
-        } else if (MU_ANY(other, list->items, list->count,
-                          other->kind == one.kind && strcmp(other->node, one.node) == 0)) {
+        } else if (has_fencing(list, one.node)) {
             continue;
         }
         *mu_vec_add(arena, list) = one;
