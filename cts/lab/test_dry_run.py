@@ -142,6 +142,7 @@ class DryRun(LabTest):
                                       "--format", "json").stdout)
         self.assertIn(("start", "a"), [(one["task"], one["resource"])
                                        for one in answer["next_plan"]["actions"]])
+        self.assertIn({"kind": "stop", "node": node, "resource": "a"}, answer["disruptions"])
 
     def test_a_cleanup_starts_nothing_that_runs(self):
         self.lab.muster("node1", "--wait", "resource", "fail", "a")

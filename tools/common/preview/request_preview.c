@@ -8,7 +8,7 @@
 #include "explain/annotate.h"
 #include "model/failcount.h"
 #include "model/failure_mark.h"
-#include "replica/state_dump.h"
+#include "replica/state.h"
 #include "review/outcome.h"
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/field.h"
@@ -182,22 +182,6 @@ show(struct mu_tool *tool, struct mu_review_outcome *outcome, bool is_cleanup,
     if (!answer || !mu_tool_answer(tool, answer)) {
         mu_output_print(text->data);
     }
-}
-
-int
-mu_request_preview_try(struct mu_tool *tool, const json_t *request,
-                       struct mu_state *state, const char **ret_refusal)
-{
-    struct mu_request event = {0};
-    struct mu_errbuf err = {.text = ""};
-    int r = mu_request_read(request, NULL, &event, &tool->arena, &err);
-
-    if (r < 0) {
-        *ret_refusal = mu_arena_strdup(&tool->arena, err.text);
-        return r;
-    }
-    return mu_state_dump_change(state, &event, mu_tool_now_ms(), &tool->arena,
-                                ret_refusal);
 }
 
 /* For a user who may make the change, but not read the state on which it is tried. */

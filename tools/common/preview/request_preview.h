@@ -13,18 +13,9 @@
 
 #include "tools/common/cli/tool.h"
 
-struct mu_state;
-
 /* Shows what 'request' would change of what is known, and the actions that would
  * follow. Returns an exit code. */
 MU_NODISCARD int mu_request_preview_show(struct mu_tool *tool,
                                          const json_t *request);
-
-/* Carries 'request' out on 'state', which is a picture of the cluster's, without
- * a word. Returns 0 or a negative errno; '*ret_refusal' is then the reason. */
-MU_NODISCARD int mu_request_preview_try(struct mu_tool *tool,
-                                        const json_t *request,
-                                        struct mu_state *state,
-                                        const char **ret_refusal);
 
 #endif /* MU_TOOLS_COMMON_REQUEST_PREVIEW_H */

@@ -77,9 +77,9 @@ function verdictOf(answer, services, steps) {
 function notesOf({answer, remarks}) {
   const diagnostics = answer?.diagnostics ?? [];
   const colors = {error: "bad", warning: "warn", info: "dim"};
+  const isNew = text => !diagnostics.some(one => text.includes(one.text));
   const warnings = [answer?.alarm, answer?.self_fencing && `self-fencing: ${answer.self_fencing}`,
-                    ...plansOf(answer).flatMap(plan => plan.warnings),
-                    ...remarks.filter(text => !diagnostics.some(one => text.includes(one.text)))];
+                    ...plansOf(answer).flatMap(plan => plan.warnings).filter(isNew), ...remarks.filter(isNew)];
   return Object.entries(colors).flatMap(([severity, color]) => [
     ...severity === "warning" ? new Set(warnings.filter(Boolean)) : [],
     ...severity === "info" ? answer?.limits ?? [] : [],
