@@ -329,7 +329,10 @@ substitutes_confirm(struct mu_sim *sim, uint32_t member)
 
             boots_count = strcmp(machine->name, node->name) == 0 ? machine->boots_count : boots_count;
         }
-        if (node->state == MU_NODE_STATE_UNCLEAN && !is_waiting(sim, MU_REQUEST_CONFIRM) &&
+        /* In maintenance, a node that has not been seen does not become unclean. */
+        if ((node->state == MU_NODE_STATE_UNCLEAN ||
+             (node->state == MU_NODE_STATE_UNKNOWN && is_in_maintenance(sim, member))) &&
+            !is_waiting(sim, MU_REQUEST_CONFIRM) &&
             mu_machine_id_is_substitute(state, node, "another boot",
                                         mu_sim_feature_machine_id(&sim->options, boots_count))) {
             event.request.node = mu_arena_strdup(&sim->world.arena, node->name);
