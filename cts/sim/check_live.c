@@ -129,6 +129,9 @@ is_node_well(struct mu_sim *sim, uint32_t node)
     if (mu_sim_drill_has_override(sim, state)) {
         return wait_for(sim, node, "the end of a drill's override (P4)");
     }
+    if (mu_sim_drain_has_standby(sim, state)) {
+        return wait_for(sim, node, "the end of a drain's standby");
+    }
     if (mu_sim_lease_is_arming(sim, node)) {
         return wait_for(sim, node, "its guard to be armed");
     }
@@ -319,7 +322,8 @@ has_next_stage(struct mu_sim *sim)
     if (mu_check_live_needs_all_nodes(sim) && sim->world.now_us < sim->options.calm_us + CALM_US) {
         return true;
     }
-    return mu_sim_drill_advance(sim, state) || mu_sim_update_advance(sim) ||
+    return mu_sim_drill_advance(sim, state) || mu_sim_drain_advance(sim, state) ||
+           mu_sim_update_advance(sim) ||
            (sim->remotes.machines && mu_check_remote_advance(sim, state)) ||
            (mu_sim_has(&sim->options, MU_SIM_NODE_LOSS) && mu_sim_lease_advance(sim)) ||
            (mu_sim_has(&sim->options, MU_SIM_PREVIEW) && mu_check_preview_repair(sim));

@@ -201,6 +201,7 @@ mu_check_state_step(struct mu_sim *sim, uint32_t node)
     mu_check_moves(sim, node, state);
     mu_sim_partial_check(sim, node);
     mu_sim_balance_check(sim, state);
+    mu_sim_drain_check(sim, state);
     mu_sim_drill_check(sim, state);
     if (state->position % POSITIONS_STRIDE == 0) {
         compare_digest(sim, node, state);

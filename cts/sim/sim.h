@@ -21,6 +21,7 @@
 #include "cts/sim/sim_balance.h"
 #include "cts/sim/sim_client.h"
 #include "cts/sim/sim_config.h"
+#include "cts/sim/sim_drain.h"
 #include "cts/sim/sim_drill.h"
 #include "cts/sim/sim_faults.h"
 #include "cts/sim/sim_feature.h"
@@ -86,6 +87,7 @@ struct mu_sim {
     struct mu_sim_procedures procedures;
     struct mu_sim_update update;
     struct mu_sim_balance balance;
+    struct mu_sim_drain drain;
     struct mu_sim_drill drill;
     struct mu_check checks;
     uint64_t active_features;

@@ -44,6 +44,7 @@ static const struct {
     [MU_SIM_JOB_WIDE] = {"job-wide", 500, BIT(MU_SIM_JOBS), 0},
     [MU_SIM_LOST_VOTER] = {"lost-voter", 300, BIT(MU_SIM_UPDATE), 0},
     [MU_SIM_TYPO] = {"typo", 100, 0, BIT(MU_SIM_UPGRADE)},
+    [MU_SIM_DRAIN] = {"drain", 100, 0, 0},
     [MU_SIM_ALL_SCENES] = {"all-scenes", 350, 0, 0},
     [MU_SIM_LATE_QUORUM] = {"late-quorum", 150, 0, BIT(MU_SIM_ALL_SCENES)},
     [MU_SIM_THOUSAND] = {"thousand", 0, BIT(MU_SIM_REMOTE),

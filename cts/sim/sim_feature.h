@@ -50,6 +50,7 @@ enum mu_sim_feature {
     MU_SIM_JOB_WIDE,
     MU_SIM_LOST_VOTER,
     MU_SIM_TYPO,
+    MU_SIM_DRAIN,
     MU_SIM_ALL_SCENES,
     MU_SIM_LATE_QUORUM,
     MU_SIM_THOUSAND,

@@ -236,6 +236,9 @@ procedures_init(struct mu_sim *sim)
     if (mu_sim_has(&sim->options, MU_SIM_DRILL)) {
         mu_sim_drill_init(sim);
     }
+    if (mu_sim_has(&sim->options, MU_SIM_DRAIN)) {
+        mu_sim_drain_init(sim);
+    }
 }
 
 static void
