@@ -98,10 +98,10 @@ MUTANTS = [
         Edit("lib/replica/job_context.c", "if (update->nodes[i].job == run->job) {", "if (false) {")],
         "guards,update"),
     Mutant("update-costs-quorum", "P2: .* its quorum", [
-        Edit("lib/whatif/update_plan.c", "if (!mu_votes_is_quorate_without(votes, lost)) {",
+        Edit("lib/procedure/update_plan.c", "if (!mu_votes_is_quorate_without(votes, lost)) {",
              "if (false) {")], "update,lost-voter"),
     Mutant("update-costs-lease", "P2: .* its lease", [
-        Edit("lib/whatif/update_plan.c", "if (planning->audit->leases) {", "if (false) {")],
+        Edit("lib/procedure/update_plan.c", "if (planning->audit->leases) {", "if (false) {")],
         "qdevice,guards,update,lost-voter"),
     Mutant("attempts-overlap", "W1: ", [
         Edit("lib/job/job.c", "if (job->kind == MU_JOB_KIND_WIDE) {",

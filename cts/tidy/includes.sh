@@ -27,12 +27,12 @@ for layer in base doc wire guard load model sched explain whatif job remote repl
     adopt) known='base doc model adopt' ;;
     sched) known='base model sched' ;;
     explain) known='base model sched explain' ;;
-    whatif) known='base load wire guard model sched explain whatif' ;;
+    whatif) known='base wire guard model sched explain whatif' ;;
     crm) known='base load wire guard doc model job crm' ;;
     job) known='base load wire model job' ;;
     remote) known='base load wire model job remote' ;;
     replica) known='base load guard doc wire model sched job replica' ;;
-    procedure) known='base load wire model sched whatif crm job replica procedure' ;;
+    procedure) known='base load wire model sched explain whatif crm job replica procedure' ;;
     review) known='base load wire guard doc model sched explain whatif job crm replica procedure review' ;;
     drill) known='base model sched explain replica drill' ;;
     alert) known='base guard doc wire model replica alert' ;;

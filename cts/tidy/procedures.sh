@@ -19,7 +19,7 @@ restrict() {
 }
 
 restrict '\<mu_(update_step_compute|update_review_before_batch|balance_step|balance_step_compute)\(' \
-    'lib/procedure/|lib/whatif/balance_auto|tools/common/preview/load_preview' 'call mu_procedure_step()'
+    'lib/procedure/|tools/common/preview/load_preview' 'call mu_procedure_step()'
 restrict '\<mu_procedure_step\(' 'lib/procedure/|daemon/services/procedure_runner' \
     'one adapter drives all procedures'
 restrict 'MU_PROCEDURE_(UPDATE|BALANCE|DRAIN|REMOVAL|DRILL)\>' \
@@ -32,7 +32,7 @@ if grep -l 'state->fences' lib/procedure/*.c | grep -v /procedure_inspect.c >&2;
     echo 'in these files: call mu_procedure_find_fencing()' >&2
     status=1
 fi
-if grep -lE '\<mu_verdict_(make|assess)\(' lib/procedure/*.c | grep -v /tolerance.c >&2; then
+if grep -lE '\<mu_verdict_(make|assess)\(' lib/procedure/*.c | grep -vE '/(tolerance|balance_trial).c' >&2; then
     echo 'in these files: call mu_tolerance_measure()' >&2
     status=1
 fi

@@ -9,7 +9,7 @@
  * the test if it stops anything that does not allow that. */
 
 #include "doc/doc.h"
-#include "whatif/balance_auto.h"
+#include "procedure/balance_auto.h"
 
 enum { WORLD_NODES_MAX = 6, WORLD_RESOURCES_MAX = 48, WORLD_HOLD_MS = 600000 };
 

@@ -7,7 +7,7 @@
 
 #include "base/limits.h"
 #include "cts/unit/balance_world.h"
-#include "whatif/balance_needs.h"
+#include "procedure/balance_needs.h"
 #include "whatif/inject.h"
 
 #define DUMMY " ocf:heartbeat:Dummy"

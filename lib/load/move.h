@@ -2,7 +2,7 @@
 #ifndef MU_LOAD_MOVE_H
 #define MU_LOAD_MOVE_H
 
-/* Describes the changes that load balancing makes. whatif/balance.h finds them, and
+/* Describes the changes that load balancing makes. procedure/balance.h finds them, and
  * job/procedure.h stores them. */
 
 #include <stdbool.h>

@@ -5,9 +5,9 @@
 
 #include "base/text.h"
 #include "crm/edit.h"
+#include "procedure/balance_auto.h"
 #include "procedure/procedure_inspect.h"
 #include "replica/feature.h"
-#include "whatif/balance_auto.h"
 
 enum { POLL_MIN_MS = 1000, POLL_MAX_MS = 30000, POLLS_PER_HOLD = 10 };
 

@@ -2,7 +2,7 @@
 #ifndef MU_PROCEDURE_BALANCE_STEP_H
 #define MU_PROCEDURE_BALANCE_STEP_H
 
-/* Computes the steps of automatic load balancing (whatif/balance_auto.h).
+/* Computes the steps of automatic load balancing (procedure/balance_auto.h).
  *
  * Invariant: a change is admitted and stored in one step, and proposed in a later one, if it is
  * still the right change then. Below MU_FEATURE_PROCEDURE, it is proposed at once. */

@@ -8,8 +8,8 @@
 #include "procedure/check_wait.h"
 #include "procedure/procedure_inspect.h"
 #include "procedure/tolerance.h"
+#include "procedure/update_return.h"
 #include "replica/feature.h"
-#include "whatif/update_return.h"
 
 const char *
 mu_update_review_find_warning(const struct mu_state *state)

@@ -8,6 +8,8 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "procedure/procedure_inspect.h"
+#include "procedure/update_failback.h"
+#include "procedure/update_return.h"
 #include "procedure/update_review.h"
 #include "replica/body.h"
 #include "replica/fence_lease.h"
@@ -15,8 +17,6 @@
 #include "replica/safety.h"
 #include "sched/replication.h"
 #include "sched/sched.h"
-#include "whatif/update_failback.h"
-#include "whatif/update_return.h"
 
 enum {
     RESULT_GRACE_MS = 60000, /* For a node to kill a command at its limit, and to report that. */

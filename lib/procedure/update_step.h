@@ -9,7 +9,7 @@
  * has a timeout, which starts again when the cluster regains quorum. */
 
 #include "procedure/procedure_step.h"
-#include "whatif/update_plan.h"
+#include "procedure/update_plan.h"
 
 /* Checks cheaply whether mu_update_step_compute() might find something to do. */
 bool mu_update_step_is_due(const struct mu_state *state);

@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "model/writers.h"
-#include "whatif/balance_needs.h"
+#include "procedure/balance_needs.h"
 
 static struct mu_balance_end
 move_endpoint_read(const json_t *json, struct mu_arena *arena)

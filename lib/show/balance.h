@@ -2,11 +2,11 @@
 #ifndef MU_SHOW_BALANCE_H
 #define MU_SHOW_BALANCE_H
 
-/* Balance: the decisions of whatif/balance.h as JSON; see muster-balance(8). */
+/* Balance: the decisions of procedure/balance.h as JSON; see muster-balance(8). */
 
 #include <jansson.h>
 
-#include "whatif/balance.h"
+#include "procedure/balance.h"
 
 /* Convert a change to a new object and back. Null, or an invalid object, is MU_BALANCE_WAIT. */
 json_t *mu_show_balance_change_json(const struct mu_balance_change *change);

@@ -4,13 +4,13 @@
 #include "base/pair.h"
 #include "base/text.h"
 #include "load/level.h"
+#include "procedure/balance_auto.h"
 #include "show/balance.h"
 #include "show/hazard.h"
 #include "show/loads.h"
 #include "tools/common/client/admission.h"
 #include "tools/common/client/client.h"
 #include "tools/common/config/xml.h"
-#include "whatif/balance_auto.h"
 #include "whatif/inject.h"
 
 static void

@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "crm/edit.h"
+#include "procedure/balance_auto.h"
+#include "procedure/balance_trial.h"
 #include "show/balance.h"
 #include "show/hazard.h"
 #include "show/loads.h"
@@ -23,8 +25,6 @@
 #include "tools/common/client/snapshot.h"
 #include "tools/common/status/load_text.h"
 #include "tools/muster/commands.h"
-#include "whatif/balance_auto.h"
-#include "whatif/balance_trial.h"
 
 enum { INDENT = 2, OBSTACLES_SHOWN_MAX = 12, NODES_SHOWN_MAX = 32 };
 

@@ -5,8 +5,8 @@
 /* Balance: what the files of "muster balance" share, and what "muster why" takes from it.
  * Each function that returns an int returns an exit code. */
 
+#include "procedure/balance.h"
 #include "tools/common/cli/tool.h"
-#include "whatif/balance.h"
 
 /* Asks the daemon for the load reports. */
 MU_NODISCARD int mu_muster_balance_fetch_loads(struct mu_tool *tool, struct mu_loads *ret_loads);

@@ -5,6 +5,8 @@
 #include <stdio.h>
 
 #include "crm/edit.h"
+#include "procedure/balance_auto.h"
+#include "procedure/balance_trial.h"
 #include "show/balance.h"
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/output.h"
@@ -15,8 +17,6 @@
 #include "tools/common/config/cib_edit.h"
 #include "tools/muster/balance/balance.h"
 #include "tools/muster/check/tolerance_watch.h"
-#include "whatif/balance_auto.h"
-#include "whatif/balance_trial.h"
 
 enum { WAIT_MS = 600000 };
 

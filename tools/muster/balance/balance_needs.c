@@ -2,12 +2,13 @@
 /* "muster balance needs": prints the configuration with measured utilization values, for
  * "muster plan" and "muster apply". The measurements go to standard error. */
 
-#include "whatif/balance_needs.h"
+#include "procedure/balance_needs.h"
 
 #include <stdio.h>
 
 #include "crm/crm.h"
 #include "crm/edit.h"
+#include "procedure/balance_trial.h"
 #include "show/balance.h"
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/output.h"
@@ -15,7 +16,6 @@
 #include "tools/common/client/snapshot.h"
 #include "tools/common/config/cib_edit.h"
 #include "tools/muster/balance/balance.h"
-#include "whatif/balance_trial.h"
 
 enum { DAY_MS = 24 * 3600 * 1000 };
 

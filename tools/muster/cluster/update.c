@@ -8,6 +8,7 @@
 #include "api/job_request.h"
 #include "api/update_request.h"
 #include "model/names.h"
+#include "procedure/update_forecast.h"
 #include "procedure/update_review.h"
 #include "procedure/update_step.h"
 #include "replica/state_dump.h"
@@ -27,7 +28,6 @@
 #include "tools/muster/commands.h"
 #include "tools/muster/job/job_options.h"
 #include "tools/muster/node/drain_role.h"
-#include "whatif/update_forecast.h"
 
 #define ACTION_OPTIONS "--status --pause --resume --skip --abort"
 #define START_OPTIONS \

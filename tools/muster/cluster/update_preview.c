@@ -3,9 +3,9 @@
 
 #include "base/name_ranges.h"
 #include "base/seconds.h"
+#include "procedure/update_forecast.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/table.h"
-#include "whatif/update_forecast.h"
 
 enum { SECOND_MS = 1000 };
 

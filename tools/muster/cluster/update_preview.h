@@ -4,8 +4,8 @@
 
 /* Prints the dry run of "muster cluster update", as text or JSON. */
 
+#include "procedure/update_plan.h"
 #include "tools/common/cli/tool.h"
-#include "whatif/update_plan.h"
 
 /* Prints the steps and the expected downtime of each service. Returns the command's exit status:
  * a failure if the update would stop at an obstacle. */

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "crm/edit.h"
+#include "procedure/update_replica.h"
 #include "sched/intent.h"
 #include "sched/replication.h"
 #include "tools/common/cli/arguments.h"
@@ -23,7 +24,6 @@
 #include "tools/common/preview/preview.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/node/drain_role.h"
-#include "whatif/update_replica.h"
 
 enum {
     MOVE_LIMIT_MS = 3600000,  /* A move ends after that in any case. */

@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "model/names.h"
 #include "model/secret.h"
+#include "procedure/balance.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
@@ -22,7 +23,6 @@
 #include "tools/common/metrics/metrics_load.h"
 #include "tools/common/status/classic_run.h"
 #include "tools/muster/commands.h"
-#include "whatif/balance.h"
 
 enum { ASK_MS = 10 * 1000 };
 

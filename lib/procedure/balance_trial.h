@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_WHATIF_BALANCE_TRIAL_H
-#define MU_WHATIF_BALANCE_TRIAL_H
+#ifndef MU_PROCEDURE_BALANCE_TRIAL_H
+#define MU_PROCEDURE_BALANCE_TRIAL_H
 
 /* Balance trial: the conditions of a move that do not depend on load.
  *
  * Asks the scheduler what the move's temporary constraint causes and what follows its
  * removal, and asks the audit what the cluster tolerates afterwards. */
 
-#include "whatif/balance.h"
+#include "procedure/balance.h"
 #include "whatif/verdict.h"
 
 /* A cluster on which moves are tried. Arrays are indexed like config->resources. */
@@ -82,4 +82,4 @@ struct mu_diagnostic *mu_balance_check_tolerance(struct mu_balance_context *clus
                                                  struct mu_arena *scratch,
                                                  const struct mu_balance_trial *trial);
 
-#endif /* MU_WHATIF_BALANCE_TRIAL_H */
+#endif /* MU_PROCEDURE_BALANCE_TRIAL_H */

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "whatif/balance_auto.h"
+#include "procedure/balance_auto.h"
 
 #include "base/text.h"
 #include "base/time.h"
-#include "whatif/balance_trial.h"
+#include "procedure/balance_trial.h"
 
 enum {
     DAY_MOVES_MAX = 24, /* Automatic moves within MU_BALANCE_DAY_HOLDS. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "whatif/balance_trial.h"
+#include "procedure/balance_trial.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_WHATIF_UPDATE_REPLICA_H
-#define MU_WHATIF_UPDATE_REPLICA_H
+#ifndef MU_PROCEDURE_UPDATE_REPLICA_H
+#define MU_PROCEDURE_UPDATE_REPLICA_H
 
 /* Reads the state of a replica from the node attributes that its agent publishes.
  *
@@ -64,4 +64,4 @@ const struct mu_snapshot *
 mu_update_replica_inject_switchovers(const struct mu_update_replicas *replicas,
                                      const struct mu_snapshot *after);
 
-#endif /* MU_WHATIF_UPDATE_REPLICA_H */
+#endif /* MU_PROCEDURE_UPDATE_REPLICA_H */

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_WHATIF_BALANCE_AUTO_H
-#define MU_WHATIF_BALANCE_AUTO_H
+#ifndef MU_PROCEDURE_BALANCE_AUTO_H
+#define MU_PROCEDURE_BALANCE_AUTO_H
 
 /* Balance auto: what a daemon does about load by itself, according to the property "balance".
  *
  * Invariants: at most one move at a time. The result of a move is reviewed before the next move,
  * and balancing pauses if the move brought less than half of the expected gain. */
 
-#include "whatif/balance.h"
+#include "procedure/balance.h"
 
 struct mu_balance_step {
     enum mu_balance_action action; /* For the coordinator. */
@@ -36,4 +36,4 @@ const struct mu_diagnostic *mu_balance_find_auto_obstacle(struct mu_arena *arena
 struct mu_balance_step mu_balance_step(struct mu_arena *arena, const struct mu_balance_input *input,
                                        int64_t reviewed_ms);
 
-#endif /* MU_WHATIF_BALANCE_AUTO_H */
+#endif /* MU_PROCEDURE_BALANCE_AUTO_H */

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "whatif/update_plan.h"
+#include "procedure/update_plan.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "model/update_mark.h"
+#include "procedure/update_failback.h"
+#include "procedure/update_replica.h"
 #include "sched/replication.h"
 #include "sched/sched.h"
 #include "whatif/audit.h"
 #include "whatif/audit_bundle.h"
 #include "whatif/inject.h"
-#include "whatif/update_failback.h"
-#include "whatif/update_replica.h"
 
 enum {
     TRIALS_MAX = 4,        /* Members whose drain is simulated to choose one. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "whatif/balance.h"
+#include "procedure/balance.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "base/vec.h"
-#include "whatif/balance_trial.h"
+#include "procedure/balance_trial.h"
 
 enum { UNFIT_NAMED_MAX = 8 };
 enum {

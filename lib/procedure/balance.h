@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_WHATIF_BALANCE_H
-#define MU_WHATIF_BALANCE_H
+#ifndef MU_PROCEDURE_BALANCE_H
+#define MU_PROCEDURE_BALANCE_H
 
 /* Balance: finds the moves that relieve overloaded nodes; see muster-balance(8).
  *
@@ -14,8 +14,8 @@
 
 #include "base/diagnostic.h"
 #include "load/load.h"
+#include "procedure/balance_record.h"
 #include "whatif/audit.h"
-#include "whatif/balance_record.h"
 
 /* Times, as multiples of balance-hold. */
 enum {
@@ -97,4 +97,4 @@ const struct mu_diagnostic *mu_balance_recheck_move(struct mu_arena *arena,
                                                     const struct mu_balance_input *input,
                                                     const struct mu_balance_move *move);
 
-#endif /* MU_WHATIF_BALANCE_H */
+#endif /* MU_PROCEDURE_BALANCE_H */

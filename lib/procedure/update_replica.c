@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "whatif/update_replica.h"
+#include "procedure/update_replica.h"
 
 #include <string.h>
 

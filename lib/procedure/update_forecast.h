@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_WHATIF_UPDATE_FORECAST_H
-#define MU_WHATIF_UPDATE_FORECAST_H
+#ifndef MU_PROCEDURE_UPDATE_FORECAST_H
+#define MU_PROCEDURE_UPDATE_FORECAST_H
 
 /* Simulates a whole cluster update: its steps, and the downtime of each service.
  *
@@ -10,8 +10,8 @@
  * take as long as the start, and a demotion as long as the promotion. */
 
 #include "base/vec.h"
+#include "procedure/update_plan.h"
 #include "whatif/downtime.h"
-#include "whatif/update_plan.h"
 
 enum { MU_UPDATE_FORECAST_UNKNOWN = -1 };
 
@@ -55,4 +55,4 @@ struct mu_update_forecast {
 const struct mu_update_forecast *mu_update_forecast_make(struct mu_arena *arena,
                                                          const struct mu_update_plan_input *input);
 
-#endif /* MU_WHATIF_UPDATE_FORECAST_H */
+#endif /* MU_PROCEDURE_UPDATE_FORECAST_H */

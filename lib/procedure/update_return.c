@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "whatif/update_return.h"
+#include "procedure/update_return.h"
 
 #include <string.h>
 
@@ -7,9 +7,9 @@
 #include "model/failcount.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "procedure/update_failback.h"
+#include "procedure/update_replica.h"
 #include "sched/sched.h"
-#include "whatif/update_failback.h"
-#include "whatif/update_replica.h"
 
 /* Returns the name of an operation of resource 'id' that has failed on 'node', or null. Unless
  * 'since_ms' is 0, only a later failure counts. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "whatif/balance_record.h"
+#include "procedure/balance_record.h"
 
 #include <stdlib.h>
 #include <string.h>

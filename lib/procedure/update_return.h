@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_WHATIF_UPDATE_RETURN_H
-#define MU_WHATIF_UPDATE_RETURN_H
+#ifndef MU_PROCEDURE_UPDATE_RETURN_H
+#define MU_PROCEDURE_UPDATE_RETURN_H
 
 /* Checks the nodes that return from an update: first in standby, and then in service.
  *
  * Invariant: each check costs one scheduler run, and is READY only for nodes that are online and
  * have no planned action. Results are on 'arena'. */
 
-#include "whatif/update_plan.h"
+#include "procedure/update_plan.h"
 
 typedef struct mu_update_plan_check mu_update_return_function(struct mu_arena *arena,
                                                               const struct mu_snapshot *snapshot,
@@ -27,4 +27,4 @@ mu_update_return_function mu_update_return_check;
 const char *mu_update_return_find_failure(struct mu_arena *arena,
                                           const struct mu_snapshot *snapshot, int64_t since_ms);
 
-#endif /* MU_WHATIF_UPDATE_RETURN_H */
+#endif /* MU_PROCEDURE_UPDATE_RETURN_H */

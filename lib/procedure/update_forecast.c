@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "whatif/update_forecast.h"
+#include "procedure/update_forecast.h"
 
 #include <string.h>
 
 #include "base/text.h"
 #include "model/update_mark.h"
+#include "procedure/update_failback.h"
+#include "procedure/update_replica.h"
 #include "sched/sched.h"
 #include "whatif/audit_bundle.h"
 #include "whatif/inject.h"
-#include "whatif/update_failback.h"
-#include "whatif/update_replica.h"
 
 enum {
     ROUNDS_MAX = 4, /* Plans until the cluster has settled, or never does. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_WHATIF_BALANCE_RECORD_H
-#define MU_WHATIF_BALANCE_RECORD_H
+#ifndef MU_PROCEDURE_BALANCE_RECORD_H
+#define MU_PROCEDURE_BALANCE_RECORD_H
 
 /* Builds the history of load balancing, on which rest times and rate limits depend.
  *
@@ -60,4 +60,4 @@ const char *mu_balance_format_pause_message(struct mu_arena *arena, const char *
 void mu_balance_record_add_revision(struct mu_arena *arena, struct mu_balance_history *history,
                                     const struct mu_balance_revision *revision);
 
-#endif /* MU_WHATIF_BALANCE_RECORD_H */
+#endif /* MU_PROCEDURE_BALANCE_RECORD_H */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_WHATIF_UPDATE_PLAN_H
-#define MU_WHATIF_UPDATE_PLAN_H
+#ifndef MU_PROCEDURE_UPDATE_PLAN_H
+#define MU_PROCEDURE_UPDATE_PLAN_H
 
 /* Plans a cluster update: chooses the nodes that go next, and checks that they are drained.
  *
@@ -56,4 +56,4 @@ struct mu_update_plan_check mu_update_plan_check_drain(struct mu_arena *arena,
                                                        const struct mu_update_plan_input *input,
                                                        const struct mu_update_services *services);
 
-#endif /* MU_WHATIF_UPDATE_PLAN_H */
+#endif /* MU_PROCEDURE_UPDATE_PLAN_H */

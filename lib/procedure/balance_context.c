@@ -8,8 +8,8 @@
 #include "model/failcount.h"
 #include "model/override.h"
 #include "model/params.h"
+#include "procedure/balance_trial.h"
 #include "sched/sched.h"
-#include "whatif/balance_trial.h"
 
 struct mu_diagnostic *
 mu_balance_make_obstacle(struct mu_arena *arena, enum mu_code condition, const char *remedy,

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#include "whatif/balance_needs.h"
+#include "procedure/balance_needs.h"
 
 #include "base/text.h"
 #include "model/config_bundle.h"
-#include "whatif/balance.h"
+#include "procedure/balance.h"
 
 enum { MILLI = 1000 };
 

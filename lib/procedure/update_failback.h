@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_WHATIF_UPDATE_FAILBACK_H
-#define MU_WHATIF_UPDATE_FAILBACK_H
+#ifndef MU_PROCEDURE_UPDATE_FAILBACK_H
+#define MU_PROCEDURE_UPDATE_FAILBACK_H
 
 /* Decides which resources return to a node that an update has finished with.
  *
@@ -8,8 +8,8 @@
  *
  * Invariant: nothing returns if an instance would be demoted for it, now or after the update. */
 
-#include "whatif/update_plan.h"
-#include "whatif/update_replica.h"
+#include "procedure/update_plan.h"
+#include "procedure/update_replica.h"
 
 /* Returns whether 'primitive' is a service that moves to another node when its node is drained. */
 bool mu_update_failback_is_movable(const struct mu_config *config, uint32_t primitive);
@@ -36,4 +36,4 @@ const char *mu_update_failback_describe_remaining(const struct mu_update_replica
                                                   const char *name,
                                                   const struct mu_update_services *returns);
 
-#endif /* MU_WHATIF_UPDATE_FAILBACK_H */
+#endif /* MU_PROCEDURE_UPDATE_FAILBACK_H */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-#ifndef MU_WHATIF_BALANCE_NEEDS_H
-#define MU_WHATIF_BALANCE_NEEDS_H
+#ifndef MU_PROCEDURE_BALANCE_NEEDS_H
+#define MU_PROCEDURE_BALANCE_NEEDS_H
 
 /* Balance needs: proposes utilization values from what was measured.
  *
@@ -11,7 +11,7 @@
 
 #include "load/load.h"
 #include "model/snapshot.h"
-#include "whatif/balance_record.h"
+#include "procedure/balance_record.h"
 
 struct mu_balance_need {
     const char *name;
@@ -38,4 +38,4 @@ bool mu_balance_needs_lack_capacity(const struct mu_balance_needs *needs,
                                     const struct mu_balance_need *node,
                                     enum mu_balance_metric metric);
 
-#endif /* MU_WHATIF_BALANCE_NEEDS_H */
+#endif /* MU_PROCEDURE_BALANCE_NEEDS_H */
