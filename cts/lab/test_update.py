@@ -494,6 +494,25 @@ class WaitingRemoval(UpdateTest):
         self.good("node", "online", "node2", "--wait")
         self.assertNotIn("tolerated", self.done("node", "drain", "node2").stderr)
 
+    def test_a_drain_outlives_its_command_and_stops_at_a_fencing(self):
+        self.good("configure", "load", "update", "-", "--wait",
+                  text="primitive power stonith:fence_lab\nproperty stonith-enabled=true\n")
+        job = self.good("job", "submit", "--once", "--node", "node3", "--", "sh", "-c", f"{COUNT}; {GATE}").strip()
+        self.lab.wait(lambda: self.runs("node3"), "the job runs")
+        self.lab.shell("node1", "setsid -f sh -c 'echo $$ >/run/pid; exec muster node drain node3' >/dev/null 2>&1")
+        self.lab.wait(lambda: "procedure" in self.status(), "the drain is accepted")
+        self.lab.shell("node1", "kill -KILL $(cat /run/pid)")
+        self.lab.wait(lambda: self.is_standby("node3"), "the cluster sets the standby")
+        self.start("node drain")
+        self.wait_output("waiting for the job tasks")
+        self.good("node", "fence", "node2", "--yes")
+        self.assertIn('node "node2" had to be fenced: ', self.wait_output("exit 1"))
+        self.assertNotIn("procedure", self.status())
+        self.lab.run("node3", "touch", "/run/go")
+        self.good("job", "wait", job)
+        self.lab.wait_online()
+        self.good("node", "online", "node3", "--wait")
+
 
 class BrokenAgent(UpdateTest):
     @classmethod
