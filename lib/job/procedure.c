@@ -92,6 +92,14 @@ mu_procedure_find_conflict(const struct mu_jobs *jobs, const struct mu_procedure
     return mu_procedure_describe(&first, arena);
 }
 
+static bool
+is_drain_half_over(const struct mu_procedures *record, const char *node, int64_t wall_ms)
+{
+    return MU_ANY(one, record->drains, record->drains_count,
+                  one->progress.stage == MU_DRAIN_MOVING && strcmp(one->node, node) == 0 &&
+                      wall_ms - one->progress.since_ms >= one->timeout_ms / 2);
+}
+
 bool
 mu_procedure_must_evict_tasks(const struct mu_jobs *jobs, const char *node, int64_t wall_ms)
 {
@@ -100,9 +108,7 @@ mu_procedure_must_evict_tasks(const struct mu_jobs *jobs, const char *node, int6
 
     if (drain->kind == MU_PROCEDURE_DRAIN &&
         mu_procedure_find_drain(&jobs->procedures, drain->owner)) {
-        return MU_ANY(one, jobs->procedures.drains, jobs->procedures.drains_count,
-                      one->progress.stage == MU_DRAIN_MOVING && strcmp(one->node, node) == 0 &&
-                          wall_ms - one->progress.since_ms >= one->timeout_ms / 2);
+        return is_drain_half_over(&jobs->procedures, node, wall_ms);
     }
     if (mu_procedure_has_drill(&jobs->procedures)) {
         return mu_drill_record_is_draining(drill) && strcmp(drill->origin, node) == 0 &&

@@ -64,6 +64,12 @@ has_made_revision(const struct mu_state *state, const struct mu_drain_record *dr
                       mu_text_equal(one->author.program, PROGRAM));
 }
 
+static bool
+has_mark(const struct mu_state *state, const char *name)
+{
+    return MU_ANY(node, state->nodes, state->nodes_count, mu_state_get_attribute(node, name));
+}
+
 static void
 missing_marks_request(struct mu_arena *arena, const struct mu_procedure_input *input,
                       const struct mu_drain_record *drain, struct mu_procedure_step *step)
@@ -74,8 +80,7 @@ missing_marks_request(struct mu_arena *arena, const struct mu_procedure_input *i
     for (size_t i = 0; i < roles.count; i++) {
         const char *name = mu_text_make(arena, MU_DRAIN_MARK "%s", roles.items[i].name);
 
-        if (!MU_ANY(node, input->state->nodes, input->state->nodes_count,
-                    mu_state_get_attribute(node, name))) {
+        if (!has_mark(input->state, name)) {
             step->attributes[step->attributes_count++] =
                 (struct mu_request){.type = MU_REQUEST_ATTRIBUTE,
                                     .user = drain->user,

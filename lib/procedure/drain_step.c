@@ -25,6 +25,14 @@ struct stepping {
     int64_t elapsed_ms; /* In this stage. */
 };
 
+static bool
+has_demotion(const struct mu_plan *plan, uint32_t primitive)
+{
+    return MU_ANY(one, plan->actions, plan->actions_count,
+                  one->kind == MU_ACTION_RESOURCE && one->task == MU_TASK_DEMOTE &&
+                      one->primitive == primitive);
+}
+
 mu_drain_roles
 mu_drain_step_list_displaced(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                              const char *node)
@@ -46,10 +54,7 @@ mu_drain_step_list_displaced(struct mu_arena *arena, const struct mu_snapshot *s
         if (one->node != index && !then) {
             then = mu_sched_plan(arena, mu_inject_node_standby(arena, snapshot, index), 0);
         }
-        if (one->node == index ||
-            MU_ANY(action, then->actions, then->actions_count,
-                   action->kind == MU_ACTION_RESOURCE && action->task == MU_TASK_DEMOTE &&
-                       action->primitive == one->primitive)) {
+        if (one->node == index || has_demotion(then, one->primitive)) {
             *mu_vec_add(arena, &roles) =
                 (struct mu_pair){snapshot->config->resources[one->primitive].id,
                                  snapshot->status->nodes[one->node].name};
@@ -170,7 +175,19 @@ is_switchover_recent(const struct stepping *work)
            work->input->now_ms - work->progress->idle_ms < SWITCHOVER_MS;
 }
 
-/* Each replica that was healthy, and still runs, must be healthy again and have a primary. */
+/* A replica that was healthy, and still runs, must be healthy again and have a primary. */
+static bool
+has_recovered(const mu_replications *list, struct mu_pair old)
+{
+    const struct mu_replication *now =
+        MU_FIND(one, list->items, list->count,
+                mu_text_equal(one->id, old.name) && mu_text_equal(one->node, old.value));
+
+    return !now ||
+           (now->is_healthy && MU_ANY(one, list->items, list->count,
+                                      one->is_promoted && mu_text_equal(one->id, old.name)));
+}
+
 static bool
 awaits_replicas(const struct stepping *work)
 {
@@ -181,18 +198,22 @@ awaits_replicas(const struct stepping *work)
     }
     list = mu_replication_list(work->arena, work->snapshot, NULL);
     for (uint32_t i = 0; i < work->progress->replicas_count; i++) {
-        const struct mu_pair old = work->progress->replicas[i];
-        const struct mu_replication *now =
-            MU_FIND(one, list.items, list.count,
-                    mu_text_equal(one->id, old.name) && mu_text_equal(one->node, old.value));
-
-        if (now &&
-            (!now->is_healthy || !MU_ANY(one, list.items, list.count,
-                                         one->is_promoted && mu_text_equal(one->id, old.name)))) {
+        if (!has_recovered(&list, work->progress->replicas[i])) {
             return true;
         }
     }
     return false;
+}
+
+static bool
+has_settled(const struct mu_plan *plan, uint32_t primitive)
+{
+    return MU_ANY(one, plan->before, plan->before_count,
+                  one->primitive == primitive && one->node != MU_PLAN_NONE) &&
+           !MU_ANY(one, plan->before, plan->before_count,
+                   one->primitive == primitive && (one->is_pending || one->is_failed)) &&
+           !MU_ANY(one, plan->actions, plan->actions_count,
+                   one->kind == MU_ACTION_RESOURCE && one->primitive == primitive);
 }
 
 /* Returns whether the node's resources run elsewhere, whatever else goes on in the cluster. */
@@ -209,12 +230,7 @@ have_resources_settled(const struct stepping *work)
         const uint32_t primitive =
             mu_config_find_resource(work->snapshot->config, work->progress->resources[i]);
 
-        if (!MU_ANY(one, plan->before, plan->before_count,
-                    one->primitive == primitive && one->node != MU_PLAN_NONE) ||
-            MU_ANY(one, plan->before, plan->before_count,
-                   one->primitive == primitive && (one->is_pending || one->is_failed)) ||
-            MU_ANY(one, plan->actions, plan->actions_count,
-                   one->kind == MU_ACTION_RESOURCE && one->primitive == primitive)) {
+        if (!has_settled(plan, primitive)) {
             return false;
         }
     }
