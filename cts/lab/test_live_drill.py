@@ -159,7 +159,7 @@ class LiveDrill(LabTest):
         self.addCleanup(self.good, "node", "attribute", "node2", "delete", "standby")
         self.assertRegex(self.good("node", "drain", "node2"), "db is promoted on node[13]")
         self.assertIn("#drained-db=node2", self.good("node", "show", "node3"))
-        self.assertRegex(self.good("node", "online", "node2", "--dry-run"), "(?s)promote.*finally.*start")
+        self.assertRegex(self.good("node", "online", "node2", "--dry-run"), "(?s)promote.*after that.*start")
         self.good("node", "online", "node2")
         assert_returned()
         self.good("cluster", "update", "--node", "node2", "--", "true")
