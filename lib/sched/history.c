@@ -579,6 +579,14 @@ priority_add(struct mu_sched *sched, struct mu_sched_node *node, int32_t priorit
     }
 }
 
+/* Removed remote nodes are connected only to be emptied, and perhaps never at the same time. The
+ * stop of a removed resource on one of them must therefore not wait for another. */
+static bool
+is_kept_by_held_node(const struct mu_sched_resource *resource, const struct mu_sched_node *node)
+{
+    return node->is_held && !(resource->config == MU_STATE_NONE && node->status->is_orphaned);
+}
+
 void
 mu_history_add_active(struct mu_sched *sched,
                       struct mu_sched_resource *resource, uint32_t node,
@@ -597,7 +605,7 @@ mu_history_add_active(struct mu_sched *sched,
         if (sched->nodes[node].is_in_maintenance) {
             resource->is_managed = false;
             resource->is_in_maintenance = true;
-        } else if (sched->nodes[node].is_held) {
+        } else if (is_kept_by_held_node(resource, &sched->nodes[node])) {
             resource->is_managed = false; /* Kept until its daemon is back. */
         }
     }
