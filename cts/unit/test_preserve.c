@@ -351,6 +351,7 @@ static const struct {
     {"property sr: site_B=SFAIL", MU_SOURCE_EXTERNAL, true},
     {FENCE("drbd-fence-by-handler-r0-dbs", "n1"), MU_SOURCE_EXTERNAL, true},
     {FENCE("peer", "n1"), MU_SOURCE_EXTERNAL, true},
+    {"location peer dbs rule $role=Master -inf: site ne A", MU_SOURCE_EXTERNAL, true},
     {"location away dbs -inf: n2", MU_SOURCE_EXTERNAL, true},
     {"location away web -inf: n2", MU_SOURCE_EXTERNAL, false},
     {"location home dbs 10: n1", MU_SOURCE_EXTERNAL, false},
@@ -396,6 +397,30 @@ START_TEST(a_load_stores_what_it_names)
                         "primitive a Dummy meta target-role=Started");
     ck_assert(has("maintenance-mode=true") && has("site=south") && has("target-role=Started"));
     ck_assert(has("is-managed=false"));
+}
+END_TEST
+
+START_TEST(apply_keeps_the_value_of_a_script_in_any_cluster)
+{
+    (void)apply(RESOURCES "property site=south");
+    (void)change(MU_SOURCE_EXTERNAL, "property site=north");
+    ck_assert(is_only(apply(RESOURCES "property site=south"), MU_PRESERVE_KEPT_AGENT));
+    ck_assert(has("site=north"));
+}
+END_TEST
+
+START_TEST(a_saved_file_does_not_declare_a_stale_copy_good)
+{
+    const char *saved;
+
+    (void)change(MU_SOURCE_FILE, _i ? "node n2 attributes copy=sync"
+                                    : "node n2 attributes copy=good\n"
+                                      "location fresh dbs rule $role=Master -inf: copy ne good");
+    saved = print(MU_CRM_BRIEF);
+    (void)change(MU_SOURCE_EXTERNAL, "node n2 attributes copy=behind");
+    options.mode = MU_PRESERVE_REPLACE;
+    ck_assert(is_only(apply(saved), MU_PRESERVE_KEPT_AGENT));
+    ck_assert(has("copy=behind"));
 }
 END_TEST
 
@@ -450,6 +475,8 @@ main(void)
     tcase_add_test(cases, a_backup_restores_a_target_role);
     tcase_add_loop_test(cases, a_forced_replacement_protects_only_data_records, 0, COUNT(values));
     tcase_add_loop_test(cases, a_load_stores_what_it_names, 0, 2);
+    tcase_add_test(cases, apply_keeps_the_value_of_a_script_in_any_cluster);
+    tcase_add_loop_test(cases, a_saved_file_does_not_declare_a_stale_copy_good, 0, 2);
     tcase_add_test(cases, a_written_file_cannot_change_a_data_record_unnoticed);
     tcase_add_loop_test(cases, a_script_counts_as_an_agent_beside_release_0_4, 0, 2);
     suite_add_tcase(suite, cases);

@@ -6,6 +6,7 @@
 #include "base/scan.h"
 #include "base/text.h"
 #include "doc/doc_query.h"
+#include "model/names.h"
 
 /* The terms by which a hook's attribute is recognized; muster-configure(8) lists them. */
 static const char *const replication_terms[] = {
@@ -132,26 +133,70 @@ clone_find(const mu_data_record_clones *clones, const struct mu_cib_entry *entry
     return NULL;
 }
 
-/* Neither a preference nor a rule about connectivity can state which node has the data. */
 static bool
-is_mandatory_for_named_node(const struct mu_doc_element *location)
+is_mandatory(const struct mu_doc_element *location)
 {
-    bool is_mandatory = false;
+    MU_DOC_FOREACH_IN_TREE(one, location)
+    {
+        if (contains_term(mu_doc_get_or(one, "score", ""), "INFINITY")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Neither a preference nor a rule about connectivity can state which node has the data. With
+ * --fencing-attribute, DRBD's hook names the nodes by any attribute. */
+static bool
+is_mandatory_for_named_node(const struct mu_doc_element *location, bool is_by_script)
+{
     bool names_node = false;
 
     MU_DOC_FOREACH_IN_TREE(one, location)
     {
-        is_mandatory |= contains_term(mu_doc_get_or(one, "score", ""), "INFINITY");
         names_node |= mu_doc_get(one, "node") ||
-                      mu_text_equal_or_null(mu_doc_get(one, "attribute"), "#uname");
+                      mu_doc_attribute_equals(one, "attribute", "#uname") ||
+                      (is_by_script && mu_doc_attribute_equals(one, "operation", "ne"));
     }
-    return is_mandatory && names_node;
+    return names_node && is_mandatory(location);
+}
+
+/* Returns true if 'pair' is a node attribute that a mandatory rule for the promoted role reads. */
+static bool
+decides_promotion(const struct mu_cib_entry *pair)
+{
+    const struct mu_doc_element *constraints;
+
+    if (!mu_doc_is(pair->holder, "node")) {
+        return false;
+    }
+    constraints = mu_doc_first_named(mu_doc_parent(mu_doc_parent(pair->holder)), "constraints");
+    MU_DOC_FOREACH_NAMED(location, constraints, "rsc_location")
+    {
+        bool reads_pair = false;
+        bool is_promoted = false;
+
+        MU_DOC_FOREACH_IN_TREE(one, location)
+        {
+            enum mu_role role;
+
+            reads_pair |= mu_doc_attribute_equals(one, "attribute", pair->name);
+            is_promoted |= mu_names_parse_role(mu_doc_get_or(one, "role", ""), &role) &&
+                           role == MU_ROLE_PROMOTED;
+        }
+        if (reads_pair && is_promoted && is_mandatory(location)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool
 mu_data_record_matches(const mu_data_record_clones *clones, const struct mu_cib_entry *entry,
                        const struct mu_writers_row *row)
 {
+    const bool is_by_script = row && row->writer == MU_WRITER_OVERRIDE;
+
     if (clones->count == 0 || mu_cib_entry_is_override(entry)) {
         return false;
     }
@@ -166,8 +211,9 @@ mu_data_record_matches(const mu_data_record_clones *clones, const struct mu_cib_
         return true;
     }
     return mu_doc_is(entry->element, "nvpair")
-               ? mentions_replication(entry) || clone_find(clones, entry)
-               : is_mandatory_for_named_node(entry->element);
+               ? mentions_replication(entry) || clone_find(clones, entry) ||
+                     (is_by_script && decides_promotion(entry))
+               : is_mandatory_for_named_node(entry->element, is_by_script);
 }
 
 mu_data_record_changes

@@ -56,11 +56,13 @@ finding_add(struct merge *merge, enum mu_preserve_outcome outcome, const struct 
                                    one->current ? "another version" : "present")};
 }
 
+/* The saved value "sync" reveals a record, whatever the hook has written since. */
 static bool
 is_data_record(const struct merge *merge, const struct versions *one,
                const struct mu_writers_row *row)
 {
-    return mu_data_record_matches(&merge->clones, one->current ? one->current : one->proposed, row);
+    return (one->current && mu_data_record_matches(&merge->clones, one->current, row)) ||
+           (one->proposed && mu_data_record_matches(&merge->clones, one->proposed, row));
 }
 
 static bool
@@ -303,7 +305,7 @@ overrules_script(const struct merge *merge, const struct versions *one)
 
     switch (merge->input->mode) {
     case MU_PRESERVE_APPLY:
-        return one->proposed && !may_be_hook;
+        return false;
     case MU_PRESERVE_UPDATE:
         return one->proposed;
     case MU_PRESERVE_REPLACE:
