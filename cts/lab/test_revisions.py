@@ -141,6 +141,8 @@ class Revisions(LabTest):
         self.lab.run("node1", *rack)
         self.mark("worse")
         self.assertIn("rack=7", self.good("diff", "-1"))
+        at_terminal = self.lab.shell("node1", "! script -qec 'muster rollback -1 --yes' /dev/null")
+        self.assertIn("might be yours", " ".join(at_terminal.split()))
         self.good("rollback", "-1", "--yes")
         self.assertEqual(self.configuration(), before.replace("stale", "worse"))
         revision = self.log()[0]["revision"]

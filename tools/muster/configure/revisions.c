@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "replica/revision.h"
 #include "show/writers.h"
@@ -39,7 +40,7 @@ struct undone {
 enum counting {
     SKIPPED,      /* An agent, the cluster, or a script of another user made it. */
     COUNTED,      /* An operator made it, or a script of this user on this node. */
-    OTHER_NODE,   /* A script of this user made it on another node, which can be the caller. */
+    ELSEWHERE,    /* A script of this user made it on another node, or away from this terminal. */
     PERHAPS_HOOK, /* This user changed a data record on this node, as a hook would. */
 };
 
@@ -165,6 +166,7 @@ counting_find(struct mu_tool *tool, const json_t *revisions, size_t at, enum cou
     enum mu_preserve_author author = MU_PRESERVE_BY_AGENT;
     json_auto_t *hello = NULL;
     json_auto_t *nodes = NULL;
+    bool is_local;
     int code = MU_TOOL_OK;
 
     *ret_counting = mu_writers_is_operator(writer_of(revision)) ? COUNTED : SKIPPED;
@@ -179,10 +181,12 @@ counting_find(struct mu_tool *tool, const json_t *revisions, size_t at, enum cou
     if (code || !mu_field_text_equals(revision, "by", mu_field_text(hello, "user"))) {
         return code;
     }
-    if (mu_field_text_equals(revision, "node", mu_field_text(nodes, "local"))) {
-        *ret_counting = author == MU_PRESERVE_BY_SCRIPT ? COUNTED : PERHAPS_HOOK;
-    } else if (author == MU_PRESERVE_BY_SCRIPT) {
-        *ret_counting = OTHER_NODE;
+    is_local = mu_field_text_equals(revision, "node", mu_field_text(nodes, "local"));
+    if (author == MU_PRESERVE_BY_SCRIPT) {
+        /* The script had no terminal, so beside a caller with one it can be a cron job. */
+        *ret_counting = is_local && !isatty(STDIN_FILENO) ? COUNTED : ELSEWHERE;
+    } else if (is_local) {
+        *ret_counting = PERHAPS_HOOK;
     }
     return MU_TOOL_OK;
 }
@@ -207,7 +211,7 @@ fetch_argument(struct mu_tool *tool, const char *name, bool must_be_certain, str
         code = counting_find(tool, revisions, i, &counting);
         if (counting == COUNTED && ++steps == 0) {
             name = mu_field_text(json_array_get(revisions, i + 1), "revision");
-        } else if (must_be_certain && (counting == OTHER_NODE || counting == PERHAPS_HOOK)) {
+        } else if (must_be_certain && (counting == ELSEWHERE || counting == PERHAPS_HOOK)) {
             code = mu_tool_fail(
                 tool,
                 "cannot roll back to \"%s\": a script or a hook made a change that might be "
@@ -322,7 +326,7 @@ undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_
         if (!ret_undone->newest) {
             code = counting_find(tool, revisions, i, &counting);
         }
-        if (counting == COUNTED || counting == OTHER_NODE) {
+        if (counting == COUNTED || counting == ELSEWHERE) {
             ret_undone->newest = mu_arena_strdup(&tool->arena, name);
         }
     }
