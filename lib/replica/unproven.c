@@ -333,13 +333,15 @@ mu_unproven_on_tick(struct mu_state *state)
 void
 mu_unproven_on_view(struct mu_state *state)
 {
-    if (mu_state_level(state) < MU_FEATURE_UNPROVEN) {
-        state->unproven = (struct mu_state_unproven){0};
-    }
+    const bool is_supported = mu_state_level(state) >= MU_FEATURE_UNPROVEN;
+
     for (uint32_t i = state->unproven.blocks_count; i-- > 0;) {
-        if (is_obsolete(state, &state->unproven.blocks[i])) {
+        if (!is_supported || is_obsolete(state, &state->unproven.blocks[i])) {
             block_end(state, &state->unproven.blocks[i]);
         }
+    }
+    if (!is_supported) {
+        state->unproven = (struct mu_state_unproven){0};
     }
 }
 
