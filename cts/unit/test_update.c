@@ -20,6 +20,7 @@
 #include "replica/job_health.h"
 #include "replica/safety.h"
 #include "replica/state_dump.h"
+#include "sched/suspension.h"
 #include "show/balance.h"
 #include "show/show.h"
 #include "show/update.h"
@@ -1302,6 +1303,16 @@ START_TEST(test_a_drain_that_has_ended_sets_no_standby)
 }
 END_TEST
 
+START_TEST(test_a_drain_is_refused_while_planning_is_suspended)
+{
+    (void)mu_state_set_attribute(&state, &state.nodes[NODES - 1], MU_SUSPENSION_ATTRIBUTE,
+                                 "actions");
+    ck_assert_str_eq(drain_send("root", "start", 1, DRAIN("n1", "")), "stored");
+    ck_assert_str_eq(drain_advance(0), "refused");
+    ck_assert(!is_standby());
+}
+END_TEST
+
 START_TEST(test_a_drain_outlasts_the_one_that_it_has_joined)
 {
     operator_configure();
@@ -1341,6 +1352,7 @@ drain_tests_add(TCase *tests)
     tcase_add_loop_test(tests, test_a_drain_needs_no_client, 0, 3);
     tcase_add_loop_test(tests, test_a_restricted_drain_waits_for_a_hidden_replica, 0, 3);
     tcase_add_loop_test(tests, test_a_drain_that_has_ended_sets_no_standby, 0, 3);
+    tcase_add_test(tests, test_a_drain_is_refused_while_planning_is_suspended);
     tcase_add_test(tests, test_a_drain_outlasts_the_one_that_it_has_joined);
     tcase_add_test(tests, test_a_member_of_release_0_4_leaves_a_drain_to_its_client);
 }

@@ -6,6 +6,7 @@
 #include "procedure/tolerance.h"
 #include "sched/replication.h"
 #include "sched/sched.h"
+#include "sched/suspension.h"
 #include "whatif/inject.h"
 
 enum {
@@ -131,6 +132,10 @@ takeover_await(const struct stepping *work)
     const char *obstacle = replicas.harm ? replicas.harm : work->input->conflict;
     struct mu_drain_progress *progress = work->progress;
 
+    /* Without a plan no harm shows, and the resources would move at some later time. */
+    if (work->snapshot && mu_suspension_find_cause(work->arena, work->snapshot)) {
+        return drain_refuse(work, "planning is suspended, so no resource can move");
+    }
     if (obstacle && (work->elapsed_ms >= work->drain->timeout_ms ||
                      (replicas.harm && !replicas.is_temporary))) {
         return drain_refuse(work, obstacle);
