@@ -240,12 +240,24 @@ is_interrupted(struct mu_arena *arena, const struct mu_plan_step *step)
                       ((event && one != event) || outlasts_move(config, &overrides, one)));
 }
 
+static bool
+is_any_interrupted(struct mu_arena *arena, const struct mu_plan_chain *chain)
+{
+    return MU_ANY(step, chain->steps, chain->count, is_interrupted(arena, step));
+}
+
+static bool
+has_retry(const struct mu_plan_chain *chain)
+{
+    return MU_ANY(step, chain->steps, chain->count, step->expected != step->plan);
+}
+
 bool
 mu_caveat_depends_on_timing(struct mu_review_outcome *outcome)
 {
     const struct mu_plan_chain *chain = mu_outcome_get_chain(outcome);
 
-    return MU_ANY(step, chain->steps, chain->count, is_interrupted(outcome->arena, step));
+    return has_retry(chain) || is_any_interrupted(outcome->arena, chain);
 }
 
 mu_caveats
@@ -265,7 +277,11 @@ mu_caveat_list_limits(struct mu_review_outcome *outcome)
             mu_text_make(arena, "further actions follow: this preview covers only %d plans",
                          MU_PLAN_CHAIN_STEPS_MAX);
     }
-    if (mu_caveat_depends_on_timing(outcome)) {
+    if (has_retry(outcome->chain)) {
+        *mu_vec_add(arena, &list) = "this preview assumes that the remote nodes whose last "
+                                    "connection has failed stay unreachable";
+    }
+    if (is_any_interrupted(arena, outcome->chain)) {
         *mu_vec_add(arena, &list) = "the cluster plans again while these actions run, and can then "
                                     "choose differently between nodes with equal scores";
     }

@@ -418,6 +418,9 @@ connection_action_apply(struct simulation *simulation, const struct mu_action *a
                simulation->plan->nodes_before[index].is_online &&
                !simulation->plan->nodes_after[index].is_online) {
         node->remote_state = MU_REMOTE_STATE_DOWN;
+        if (action->primitive == MU_PLAN_NONE) {
+            simulation->nodes[index].items.count = 0; /* Its shutdown locks are removed with it. */
+        }
     }
 }
 
