@@ -19,6 +19,7 @@ check_LIBRARIES =
 check_PROGRAMS =
 check_SCRIPTS =
 dist_check_SCRIPTS =
+dist_doc_DATA = NEWS SECURITY.md
 dist_man_MANS =
 dist_noinst_DATA =
 dist_noinst_SCRIPTS =

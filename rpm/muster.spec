@@ -184,6 +184,8 @@ autoreconf -fi
 %install
 %make_install
 make install-names DESTDIR=%{buildroot}
+# RPM copies the documents itself, to a directory that depends on the distribution.
+rm -rf %{buildroot}%{_datadir}/doc
 # The package dlm owns this name, and RPM cannot divert a file.
 rm %{buildroot}%{_sbindir}/dlm_stonith
 find %{buildroot} -lname '/*' | while read -r link; do
@@ -305,7 +307,7 @@ fi
 
 %files
 %license COPYING
-%doc README.md debian/changelog doc/*.md doc/images doc/operations doc/recipes
+%doc NEWS README.md SECURITY.md doc/*.md doc/images doc/operations doc/recipes
 %dir %{_datadir}/muster
 %dir %{_sysconfdir}/muster
 %dir %{agents}/muster

@@ -46,6 +46,12 @@ def rpm_patterns():
             for name, lines in re.findall(r"^%files(.*)\n((?:.+\n)+)", spec, re.M)}
 
 
+def rpm_documents():
+    """The installed files that the RPM package muster takes from the source tree instead."""
+    names = re.search(r"^%doc (.*)", read("rpm/muster.spec"), re.M)[1].split()
+    return {f"usr/share/doc/muster/{name}" for name in names} & files_below(TREE)
+
+
 def ports_of(protocol, numbers):
     first, *last = map(int, re.findall(r"\d+", numbers))
     return {(protocol.lower(), port) for port in range(first, max([first, *last]) + 1)}
@@ -70,6 +76,7 @@ class InstalledFiles(unittest.TestCase):
     def test_both_formats_split_the_tree_alike(self):
         debian, rpm, packaged = debian_patterns(), rpm_patterns(), set()
         self.assertEqual(set(debian), set(rpm))
+        rpm["muster"] += rpm_documents()
         for name in set(debian) - {"muster-pacemaker-compat"}:
             files = self.expand(debian[name])
             self.assertEqual(files, self.expand(rpm[name]), f"debian/{name}.install, rpm/muster.spec")

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # The version is set in configure.ac. Fails when the newest entry of debian/changelog has
-# another one, or when a source file or a manual repeats it.
+# another one, when NEWS lacks it, or when a source file or a manual repeats it.
 #
 # usage: version.sh; srcdir as make sets it.
 
@@ -13,6 +13,10 @@ packaged=$(sed -n '1s/^muster (\([^)]*\)).*/\1/p' debian/changelog)
 if [ -z "$version" ] || [ "$version" != "$packaged" ]; then
     echo "configure.ac has version \"$version\", debian/changelog has \"$packaged\";" \
         "add a changelog entry" >&2
+    exit 1
+fi
+if ! grep -qxF "RELEASE ${version%.*}" NEWS; then
+    echo "NEWS has no section \"RELEASE ${version%.*}\"; add the release notes" >&2
     exit 1
 fi
 if ! grep -qx "Version: *$version" rpm/muster.spec; then

@@ -21,7 +21,7 @@ SOURCES = ("README.md", "cts/README", "cts/bench/README", "doc/**/*.md", "man/*.
            "daemon/**/*.catalog", "daemon/**/*.in", "daemon/web/console/**/*.js",
            "daemon/web/console/*.html", "daemon/web/*.yml",
            "daemon/web/*.json", "agents/*/*", "tools/lab/muster-lab", "tools/lab/*/*.py",
-           "debian/control")
+           "debian/control", "NEWS", "SECURITY.md")
 PARAPHRASES = {
     r"say|says|said|saying": "run, specify, report",
     r"tells? of|told|tells": "print, show, report, notify",
