@@ -69,7 +69,7 @@ mu_sim_partial_init(struct mu_sim *sim)
     }
 }
 
-/* The exceptions of doc/limits.md: release 0.3 does not track a former agent, and a forced start
+/* The documented exceptions: release 0.3 does not track a former agent, and a forced start
  * can lose whole revisions. */
 static bool
 can_lose_former_agent(const struct mu_sim *sim)
