@@ -252,6 +252,20 @@ has_own_recovery(struct mu_apply *apply, const struct mu_state_history *stop)
            on_fail == MU_ON_FAIL_RESTART || on_fail == MU_ON_FAIL_FENCE;
 }
 
+/* Returns whether the agent has started what 'stop' stops, and no monitor has contradicted it. */
+static bool
+follows_good_start(const struct mu_state *state, const struct mu_state_history *stop)
+{
+    const struct mu_state_history key = {
+        .node_id = stop->node_id, .op.resource = stop->op.resource, .slot = MU_SLOT_FAILURE};
+    const struct mu_state_history *failure = mu_state_find_history(state, &key);
+    const struct mu_state_history *last =
+        mu_evidence_find_last_op(state, stop->node_id, stop->op.resource);
+
+    return last && mu_text_equal(last->op.name, "start") && !mu_evidence_is_failure(last) &&
+           (!failure || failure->call_id < last->call_id);
+}
+
 void
 mu_unproven_on_result(struct mu_apply *apply, struct mu_state_history *entry)
 {
@@ -269,7 +283,8 @@ mu_unproven_on_result(struct mu_apply *apply, struct mu_state_history *entry)
     }
     if (!agent || !mu_text_equal(entry->op.name, "stop") ||
         entry->status == MU_OP_STATUS_CANCELLED ||
-        (entry->status == MU_OP_STATUS_DONE && entry->rc == MU_RC_OK)) {
+        (entry->status == MU_OP_STATUS_DONE && entry->rc == MU_RC_OK) ||
+        follows_good_start(state, entry)) {
         return;
     }
     added.key = agent->key;
@@ -294,6 +309,18 @@ shows_running(const struct mu_state_history *entry)
            mu_names_is_among(entry->op.name, "start monitor promote migrate_from");
 }
 
+/* A script that starts its program in the background succeeds even with a wrong path. */
+static bool
+awaits_monitor(const struct mu_state *state, const struct mu_state_history *entry)
+{
+    const uint32_t index = mu_state_find_primitive(state->config, entry->op.resource);
+    const struct mu_config_resource *primitive =
+        index == MU_CONFIG_NONE ? NULL : &state->config->resources[index];
+
+    return primitive && mu_text_equal(entry->op.name, "start") &&
+           MU_ANY(op, primitive->ops, primitive->ops_count, op->interval_ms > 0 && !op->is_off);
+}
+
 void
 mu_unproven_check_proof(struct mu_apply *apply, const struct mu_state_history *entry)
 {
@@ -302,7 +329,7 @@ mu_unproven_check_proof(struct mu_apply *apply, const struct mu_state_history *e
         agent_find(apply->state, entry->op.resource, entry->agent);
     uint64_t key;
 
-    if (!agent || !shows_running(entry)) {
+    if (!agent || !shows_running(entry) || awaits_monitor(apply->state, entry)) {
         return;
     }
     key = agent->key;
