@@ -4,7 +4,9 @@
 #include <stdlib.h>
 
 #include "agents/pg/syntax.h"
+#include "base/digest.h"
 
+enum { REFUSALS_MAX = 3 };
 enum { FIELD_LENGTH = 8, SEGMENT_LENGTH = 24, HISTORY_LENGTH = 16 };
 
 static uint64_t
@@ -82,6 +84,22 @@ mu_pg_backlog_is_inherited(const char *history, const struct mu_pg_wal_file *fil
     const uint64_t fork = mu_pg_syntax_find_fork(history, file->timeline);
 
     return fork != 0 && file->end <= fork;
+}
+
+bool
+mu_pg_backlog_count_retry(struct mu_pg_retries *retries, const struct mu_pg_wal_file *files,
+                          size_t count, bool accepts_others)
+{
+    uint64_t digest = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        digest ^= mu_digest_of(files[i].name, strlen(files[i].name)).low;
+    }
+    if (digest != retries->digest || retries->refusals == REFUSALS_MAX) {
+        *retries = (struct mu_pg_retries){.digest = digest};
+    }
+    retries->refusals += accepts_others;
+    return retries->refusals == REFUSALS_MAX;
 }
 
 enum mu_pg_backlog

@@ -40,6 +40,16 @@ uint64_t mu_pg_backlog_find_start(const char *history);
 /* Returns whether a recovery along 'history' reads this file of an earlier timeline. */
 bool mu_pg_backlog_is_inherited(const char *history, const struct mu_pg_wal_file *file);
 
+/* The retries of the files at which the archiver has failed. Starts zeroed. */
+struct mu_pg_retries {
+    uint64_t digest;   /* Of the names at the last retry. */
+    unsigned refusals; /* Of all those files, each followed by the success of another file. */
+};
+
+/* Counts a retry of 'files'. Returns whether the archive refuses these very files for good. */
+bool mu_pg_backlog_count_retry(struct mu_pg_retries *retries, const struct mu_pg_wal_file *files,
+                               size_t count, bool accepts_others);
+
 /* Returns the worst state among the other nodes that can be the next primary, or MU_PG_BACKLOG_OFF
  * if there will be none. */
 enum mu_pg_backlog mu_pg_backlog_check_successors(const struct mu_pg_cluster_facts *cluster,

@@ -19,15 +19,14 @@
 #define STATUS "pg_wal/archive_status"
 #define GAP_FILE "archive-gap"
 
-enum { RETRY_MS = 15000, REFUSALS_MAX = 3 };
+enum { RETRY_MS = 15000 };
 
 typedef MU_VEC(struct mu_pg_wal_file) file_list;
 
 static struct {
     uint64_t failures; /* The archiver's count at the last check. */
     int64_t retry_at_ms;
-    size_t deferred_count; /* At the last retry. */
-    unsigned refusals;     /* Of all those files, each followed by the success of another file. */
+    struct mu_pg_retries retries;
 } queue;
 
 static const char *
@@ -235,6 +234,7 @@ mu_pg_queue_unblock(struct mu_pg_agent *agent, const struct mu_pg_archiver *arch
         mu_pg_backlog_parse_name(archiver->failed_file, "", agent->segment_size);
     const bool has_failed = archiver->failures != queue.failures;
     file_list files = {0};
+    bool is_refused;
 
     queue.failures = archiver->failures;
     if (has_failed && failed.kind != MU_PG_WAL_OTHER &&
@@ -251,12 +251,11 @@ mu_pg_queue_unblock(struct mu_pg_agent *agent, const struct mu_pg_archiver *arch
     if (files.count == 0) {
         return;
     }
-    queue.refusals = files.count == queue.deferred_count ? queue.refusals : 0;
-    queue.refusals += archiver->is_working;
-    queue.deferred_count = queue.refusals < REFUSALS_MAX ? files.count : 0;
+    is_refused =
+        mu_pg_backlog_count_retry(&queue.retries, files.items, files.count, archiver->is_working);
     for (size_t i = 0; i < files.count; i++) {
         mu_pg_supervisor_write_heartbeat();
-        if (queue.refusals < REFUSALS_MAX || !refused_save(agent, &files.items[i])) {
+        if (!is_refused || !refused_save(agent, &files.items[i])) {
             (void)status_change(agent, &files.items[i], ".deferred", ".ready");
         }
     }

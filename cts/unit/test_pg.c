@@ -274,6 +274,27 @@ START_TEST(only_complete_files_of_the_own_history_are_inherited)
 }
 END_TEST
 
+static bool
+retry_count(struct mu_pg_retries *retries, const char *name, bool accepts_others)
+{
+    const struct mu_pg_wal_file file = mu_pg_backlog_parse_name(name, "", 16 << 20);
+
+    return mu_pg_backlog_count_retry(retries, &file, 1, accepts_others);
+}
+
+START_TEST(single_failures_of_different_files_are_no_refusal)
+{
+    struct mu_pg_retries retries = {0};
+
+    ck_assert(!retry_count(&retries, "000000010000000000000001", true));
+    ck_assert(!retry_count(&retries, "000000010000000000000002", true));
+    ck_assert(!retry_count(&retries, "000000010000000000000003", true));
+    ck_assert(!retry_count(&retries, "000000010000000000000003", true));
+    ck_assert(!retry_count(&retries, "000000010000000000000003", false));
+    ck_assert(retry_count(&retries, "000000010000000000000003", true));
+}
+END_TEST
+
 START_TEST(a_backlog_is_left_only_to_holders_that_keep_it)
 {
     standby_init();
@@ -537,6 +558,7 @@ main(void)
     tcase_add_test(tests, a_standby_whose_slot_is_taken_is_no_candidate);
     tcase_add_test(tests, the_backlog_starts_at_the_oldest_file_that_recovery_needs);
     tcase_add_test(tests, only_complete_files_of_the_own_history_are_inherited);
+    tcase_add_test(tests, single_failures_of_different_files_are_no_refusal);
     tcase_add_test(tests, a_backlog_is_left_only_to_holders_that_keep_it);
     tcase_add_test(tests, the_relay_accepts_only_complete_requests_for_its_own_attributes);
     tcase_add_test(tests, a_holder_leaves_before_its_repair);
