@@ -130,6 +130,10 @@ struct mu_pg_summary_context mu_pg_make_context(const struct mu_pg_agent *agent)
 
 /* Renews 'backlog' and 'archive_error'. */
 void mu_pg_archive_update(struct mu_pg_agent *agent);
+/* Drops the slot of the backlog if it keeps at least 'size_min' bytes. */
+void mu_pg_archive_release_slot(struct mu_pg_agent *agent, uint64_t size_min);
+/* Keeps that slot from filling the disk while no update advances it, as when musterd is down. */
+void mu_pg_archive_limit_slot(struct mu_pg_agent *agent);
 /* Waits until the deadline for holders that are fetching the backlog. */
 bool mu_pg_archive_has_successor(struct mu_pg_agent *agent, int64_t deadline_ms);
 /* Stops a busy archiver between two files. */

@@ -15,11 +15,11 @@
 #include "agents/pg/agent.h"
 
 enum { INTERVAL_MS = 1000, LIST_MS = 2000, CHUNK_SIZE = 1 << 20, CHUNKS_MAX = 16 };
-enum { COMMAND_POLL_MS = 50, SUCCESSOR_POLL_MS = 200 };
+enum { UNATTENDED_MS = 5000, COMMAND_POLL_MS = 50, SUCCESSOR_POLL_MS = 200 };
 enum { MODE, HAS_FREE_SLOT, HAS_SLOT, KEPT_FROM, ARCHIVER, FAILED_FILE, FAILURES, IS_WORKING };
 
 static struct {
-    int64_t due_ms;
+    int64_t due_ms, limited_ms;
     pid_t off_pid; /* A server with archive_mode = off, which only a restart can change. */
     PGconn *source;
     uint64_t source_term;
@@ -353,6 +353,44 @@ mu_pg_archive_update(struct mu_pg_agent *agent)
                       agent->error.text);
     }
     agent->error = error;
+}
+
+/* ---- A slot that nothing advances ---- */
+
+void
+mu_pg_archive_release_slot(struct mu_pg_agent *agent, uint64_t size_min)
+{
+    PGconn *connection = mu_pg_sql_connect(agent, mu_pg_sql_make_local_conninfo(agent), "");
+
+    (void)mu_pg_sql_query(
+        agent, &connection, MU_PG_QUERY_MS,
+        "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
+        " WHERE slot_name = '" MU_PG_ARCHIVE_SLOT "' AND greatest(CASE WHEN pg_is_in_recovery()"
+        " THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_lsn() END - restart_lsn, 0) >= %" PRIu64,
+        size_min);
+    mu_pg_sql_close(&connection);
+}
+
+void
+mu_pg_archive_limit_slot(struct mu_pg_agent *agent)
+{
+    const uint64_t limit = agent->params.settings.max_slot_size;
+    const int64_t now_ms = mu_clock_now().ms;
+
+    if (archive.limited_ms == 0) {
+        archive.limited_ms = now_ms;
+    }
+    if (now_ms - archive.due_ms < UNATTENDED_MS || now_ms - archive.limited_ms < UNATTENDED_MS) {
+        return;
+    }
+    archive.limited_ms = now_ms;
+    mu_pg_process_find_postmaster(agent);
+    if (agent->postmaster.is_ready && agent->postmaster.pid != archive.off_pid) {
+        const uint64_t free_bytes =
+            mu_pg_server_get_free_bytes(mu_pg_make_path(agent, agent->params.pgdata, "pg_wal"));
+
+        mu_pg_archive_release_slot(agent, limit && limit < free_bytes ? limit : free_bytes);
+    }
 }
 
 /* ---- A shutdown ---- */

@@ -317,6 +317,9 @@ round_run(struct mu_pg_agent *agent)
         return false;
     }
     if (agent->reply.is_deleted) {
+        if (agent->postmaster.is_ready) {
+            mu_pg_archive_release_slot(agent, 0);
+        }
         (void)mu_pg_cluster_publish(agent, &(struct mu_pg_summary){0});
         _exit(EXIT_SUCCESS);
     }
@@ -363,6 +366,7 @@ supervisor_run(struct mu_pg_agent *agent)
         agent->facts.progress.is_new =
             mu_clock_now().ms - began_ms < agent->params.settings.standby_timeout_ms;
         if (!round_run(agent)) {
+            mu_pg_archive_limit_slot(agent);
             pause_take(agent);
         }
     }

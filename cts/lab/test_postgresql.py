@@ -223,6 +223,22 @@ wal_keep_size = 0"""
             self.as_postgres(node, f"rm $PGDATA-{duplicate}")
         self.lab.wait_online()
 
+    def test_the_slot_is_limited_while_musterd_is_down(self):
+        def has_slot():
+            return self.database.execute(node, "select 1 from pg_replication_slots where slot_name ~ 'archive'")
+        node = self.standbys[0]
+        self.lab.wait(has_slot, "the slot exists")
+        self.parameter("max_slot_size", "8MB")
+        self.good("configure", "property", "maintenance-mode=true", "--wait")
+        self.lab.stop_daemon(node)
+        for _ in range(10):
+            self.database.execute(self.primary, "comment on table written is 'new'; select pg_switch_wal()")
+        self.lab.wait(lambda: not has_slot(), "the slot is dropped")
+        self.lab.start_daemon(node)
+        self.lab.wait_online()
+        self.good("configure", "property", "maintenance-mode=false", "--wait")
+        self.lab.wait(has_slot, "the slot is back")
+
 
 class Modes(PostgresqlTest):
     def test_writes_block_without_a_standby(self):
