@@ -338,7 +338,7 @@ mu_pg_archive_update(struct mu_pg_agent *agent)
         agent, &agent->sql, MU_PG_QUERY_MS,
         "SELECT current_setting('archive_mode'), current_setting('max_replication_slots')::int >="
         " (SELECT count(*) + %d FROM pg_replication_slots WHERE slot_name !~ '^muster_'),"
-        " slot_name IS NOT NULL, restart_lsn - '0/0',"
+        " slot_name IS NOT NULL, CASE WHEN wal_status <> 'lost' THEN restart_lsn - '0/0' END,"
         " (SELECT min(pid) FROM pg_stat_get_activity(NULL) WHERE backend_type = 'archiver'),"
         " last_failed_wal, failed_count, last_archived_time > last_failed_time"
         " FROM pg_stat_archiver LEFT JOIN pg_replication_slots ON slot_name = '" MU_PG_ARCHIVE_SLOT

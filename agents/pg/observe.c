@@ -38,7 +38,7 @@ static const char statements[] =
     " FROM pg_is_in_recovery() r, pg_control_checkpoint(),"
     " (SELECT bool_or(wait_event = 'RecoveryRetrieveRetryInterval') waits,"
     "  bool_or(backend_type = 'walreceiver') receives FROM pg_stat_get_activity(NULL)) a;"
-    "PREPARE slots AS SELECT slot_name, restart_lsn IS NULL,"
+    "PREPARE slots AS SELECT slot_name, restart_lsn IS NULL OR wal_status = 'lost',"
     " greatest((SELECT redo_lsn FROM pg_control_checkpoint()) - restart_lsn, 0),"
     " application_name, state = 'streaming', sync_priority, flush_lsn - '0/0'"
     " FROM pg_replication_slots LEFT JOIN pg_stat_replication ON pid = active_pid"

@@ -143,21 +143,31 @@ mu_pg_process_kill_tools(struct mu_pg_agent *agent)
     return processes_kill(agent, agent->run_directory);
 }
 
-/* The WAL senders exit when their standbys have flushed the shutdown checkpoint. */
+static bool
+is_among_last(pid_t pid)
+{
+    static const char *const last[] = {": archiver", ": logger", ": checkpointer", ": io worker"};
+    const struct entry title = entry_read(pid, "cmdline");
+
+    return MU_ANY(one, last, MU_COUNT(last), strstr(title.text, *one));
+}
+
+/* The WAL senders exit when their standbys have flushed the shutdown checkpoint. Since version 18,
+ * the checkpointer and the I/O workers outlast the archiver, so the control file must show that
+ * checkpoint. */
 static bool
 is_only_archiving(struct mu_pg_agent *agent)
 {
     const pid_list pids = processes_list(agent, agent->params.pgdata);
+    const char *control;
 
     for (size_t i = 0; i < pids.count; i++) {
-        const struct entry title = entry_read(pids.items[i], "cmdline");
-
-        if (pids.items[i] != agent->postmaster.pid && !strstr(title.text, ": archiver") &&
-            !strstr(title.text, ": logger")) {
+        if (pids.items[i] != agent->postmaster.pid && !is_among_last(pids.items[i])) {
             return false;
         }
     }
-    return true;
+    control = mu_pg_server_read_control(agent);
+    return control && strstr(control, " shut down");
 }
 
 /* Returns whether the postmaster has exited. */

@@ -3,6 +3,7 @@
 """ocf:muster:postgresql while a client writes: each way to rejoin, and each kind of bad input."""
 
 import os
+import re
 import sys
 
 sys.dont_write_bytecode = True
@@ -222,6 +223,22 @@ wal_keep_size = 0"""
         for node in self.standbys:
             self.as_postgres(node, f"rm $PGDATA-{duplicate}")
         self.lab.wait_online()
+
+    def test_an_invalidated_slot_is_replaced(self):
+        self.await_attribute(self.primary, "postgresql", "backlog=kept")
+        setting = self.database.execute(self.primary, "select min(name) from pg_settings where name in "
+                                        "('idle_replication_slot_timeout', 'max_slot_wal_keep_size')")[0]
+        self.make_backlog()
+        self.recover()
+        for statement in f"alter system set {setting} = 1", "select pg_reload_conf()":
+            self.database.execute(self.primary, statement)
+        self.lab.wait(lambda: self.database.execute(self.primary, "checkpoint")
+                      or re.search("invalidating .*muster_archive", self.read_log(self.primary)), "the slot is lost")
+        for statement in f"alter system reset {setting}", "select pg_reload_conf()":
+            self.database.execute(self.primary, statement)
+        self.lab.shell(self.primary, "rm /run/hang")
+        self.lab.wait(lambda: self.database.execute(self.primary, "select wal_status from pg_replication_slots "
+                                                    "where slot_name ~ 'archive'") == ["reserved"], "a new slot")
 
     def test_the_slot_is_limited_while_musterd_is_down(self):
         def has_slot():
