@@ -131,6 +131,9 @@ class Lifecycle(LabTest):
         self.lab.run("node1", "corosync-cfgtool", "-R")
         before = self.lab.shell("node1", f"cat {CONF}")
         self.lab.shell("node2", "mkdir /etc/corosync/real.conf.new")
+        self.assertIn("only root can remove", self.lab.shell(
+            "node1", "grep -q ^muster: /etc/group || echo muster:x:7000: >>/etc/group; setpriv --reuid=nobody "
+            "--regid=muster --clear-groups muster cluster remove node3 --move 2>&1", check=False))
         self.refused("cannot write", "cluster", "remove", "node3", "--move")
         self.assertEqual(self.lab.shell("node1", f"cat {CONF}"), before)
         self.assertEqual(self.lab.online("node1"), list(self.lab.nodes))

@@ -378,6 +378,10 @@ removal_run(struct mu_tool *tool, char *name)
     }
     removal.id = (uint32_t)mu_field_number(mu_live_node(status, name), "id");
     json_decref(status);
+    /* The daemon would refuse only after the node has been drained. */
+    if (!code && !tool->is_dry_run && geteuid() != 0) {
+        code = mu_tool_fail(tool, "permission denied: only root can remove a cluster node");
+    }
     if (!code) {
         code = nodelist_edit_dry_run(tool, &removal);
     }
