@@ -416,7 +416,7 @@ class BadInput(PostgresqlTest):
         self.assertIn('"-6"', self.take_saved_rows(node))
 
     def check_that_a_copy_cannot_stream(self, node, error):
-        self.as_postgres(node, "pg_basebackup -N -c fast -D $PGDATA-copy")
+        self.as_postgres(node, "pg_basebackup -h /run/postgresql -N -c fast -D $PGDATA-copy")
         self.standby(node)
         self.as_postgres(node, "pg_ctl -D $PGDATA-copy -l $PGDATA-copy/log -o '-p 5440 --recovery-target= "
                                "--restore-command=' start")
