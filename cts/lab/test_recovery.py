@@ -192,6 +192,24 @@ class CrashLoop(LabTest):
         self.assertEqual(self.resource("web")["role"], "Started")
 
 
+class CrashLoopOfOneNode(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(3)
+
+    def test_a_suspended_node_stops_its_resources_without_quorum(self):
+        self.done("configure", "property", "stonith-enabled=false")
+        self.define("web")
+        self.done("--wait", "configure", "location", "home", "web", "inf:", "node3")
+        for _ in range(3):
+            self.lab.crash_daemon("node3")
+        self.assertEqual(self.status("node3")["problems"][0]["code"], "planning")
+        self.assertTrue(self.lab.shell("node3", "find /run -name 'Dummy-web*'"))
+        self.lab.isolate("node3")
+        self.lab.wait(lambda: not self.lab.shell("node3", "find /run -name 'Dummy-web*'", check=False),
+                      "the isolated node has stopped web")
+
+
 class Reuse(unittest.TestCase):
     setUp = test_setup.Setup.setUp
     boot = test_setup.Setup.boot

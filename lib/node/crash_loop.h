@@ -29,6 +29,8 @@ void mu_crash_loop_boot(struct mu_core *core, const struct mu_event_boot *event)
 /* Called after every event, before the coordinator plans. A member has an event each second. */
 void mu_crash_loop_consider(struct mu_core *core);
 
+/* Also called when a node or quorum is lost: the failures might have had a local cause, and another
+ * partition then relies on this one to stop its resources. */
 void mu_crash_loop_request_retry(struct mu_core *core);
 
 enum mu_suspension mu_crash_loop_get_suspension(const struct mu_core *core);

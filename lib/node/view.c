@@ -98,6 +98,9 @@ mu_view_ring(struct mu_core *core, const struct mu_event_ring *event)
         event->ring_nodes_count >= core->nodelist_count) {
         mu_force_clear_forced_quorum(core);
     }
+    if (stayed < core->membership.ring_nodes_count) {
+        mu_crash_loop_request_retry(core);
+    }
     if (stayed != core->membership.ring_nodes_count ||
         event->ring_nodes_count != core->membership.ring_nodes_count) {
         mu_force_cancel(core);
@@ -204,6 +207,7 @@ mu_view_quorum(struct mu_core *core, const struct mu_event_quorum *event)
 
     if (core->membership.is_quorate && !event->is_quorate) {
         core->membership.quorum_lost = core->now;
+        mu_crash_loop_request_retry(core);
         if (event->linked_count > 0) {
             mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
                           "this partition has no quorum, although %u of %u "
