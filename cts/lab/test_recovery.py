@@ -186,6 +186,7 @@ class CrashLoop(LabTest):
             status = self.status(node)
             self.assertEqual(status["problems"][0]["code"], "planning")
             self.assertEqual(status["cluster"]["tolerates"], 0)
+        self.assertEqual(self.tool("apply", "-", text="primitive power stonith:fence_lab").returncode, 1)
         self.example("planning-resume")
         self.settle()
         self.assertEqual(self.status()["fencing"], [])

@@ -101,14 +101,31 @@ keeps_a_service(const struct mu_review *review)
     return MU_ANY(one, review->config->resources, review->config->resources_count, is_service(one));
 }
 
+/* An empty file would end a suspension, and then stop every service. */
+static bool
+might_remove_running(const struct mu_review *review)
+{
+    const struct mu_config *former = review->former;
+
+    return review->is_suspended && !review->options.objects && former &&
+           MU_ANY(one, former->resources, former->resources_count, is_service(one));
+}
+
 void
 mu_rule_check_removes_all(struct mu_review *review)
 {
-    const char *names = keeps_a_service(review) ? NULL : running_list(review, false).names;
+    const char *names;
 
-    if (names) {
-        const char *message = mu_text_make(
-            review->arena, "this change removes all resources, including running ones (%s)", names);
+    if (keeps_a_service(review)) {
+        return;
+    }
+    names = running_list(review, false).names;
+    if (names || might_remove_running(review)) {
+        const char *message =
+            names ? mu_text_make(review->arena,
+                                 "this change removes all resources, including running ones (%s)",
+                                 names)
+                  : "this change removes all resources, and some might be running";
 
         mu_rule_report(review, NULL, message)->remedies.advice =
             review->blank.is_forcible ? "check that the input is complete, or use --force" : NULL;
