@@ -310,6 +310,10 @@ class Review(LabTest):
         self.assertNotIn("bad", self.configuration())
         self.assertEqual(self.lab.shell("node1", "pgrep -ox musterd"), daemon)
 
+    def test_concurrent_writers_all_succeed(self):
+        self.lab.shell("node1", "seq 16 | xargs -P16 -I@ muster node attribute node1 set writer-@ on")
+        self.assertEqual(len(set(re.findall(r"writer-\d+", self.configuration()))), 16)
+
     def test_a_terminal_is_asked_once(self):
         self.add_fenced_mirror()
         for reply in "n", "y":

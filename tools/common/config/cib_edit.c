@@ -29,8 +29,10 @@
 #include "tools/common/config/xml.h"
 #include "tools/common/preview/preview.h"
 
+/* Only one of the concurrent writers wins each round, and every member can have one. */
+enum { TRIES_COUNT_MAX = MU_MEMBERS_COUNT_MAX };
 /* The daemon gives up before that and says why. */
-enum { TRIES_COUNT_MAX = 8, COMMIT_MS = 30000 };
+enum { COMMIT_MS = 30000 };
 #define CONFIG_ARENA_SIZE_MAX MU_SIZE_GIB(4)
 
 const char mu_cib_edit_empty[] =
