@@ -180,6 +180,7 @@ class CrashLoop(LabTest):
     def test_repeated_crashes_suspend_planning_and_harm_nothing(self):
         self.done("configure", "primitive", "power", "stonith:fence_lab")
         self.define("web")
+        self.assertIn("reserved", self.tool("node", "status-attr", "node1", "set", "planning-suspended", "on").stderr)
         for node in self.lab.nodes * 3:
             self.lab.crash_daemon(node)
         for node in self.lab.nodes:

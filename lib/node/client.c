@@ -11,6 +11,7 @@
 #include "node/core_private.h"
 #include "node/provisional.h"
 #include "replica/fence_request.h"
+#include "sched/suspension.h"
 
 /* A client hears of a request after this time at the latest. */
 static const int64_t ANSWER_MS = 20000;
@@ -142,6 +143,13 @@ mu_client_request(struct mu_core *core, const struct mu_request *event)
     if (event->xml.size > MU_CONFIG_SIZE_MAX) {
         reply_add(core, event->client, event->request, -E2BIG,
                   "the configuration is too large");
+        return;
+    }
+    if (event->type == MU_REQUEST_ATTRIBUTE && event->value &&
+        mu_text_equal_or_null(event->name, MU_SUSPENSION_ATTRIBUTE)) {
+        mu_client_reply(core, event, -EINVAL,
+                        "cannot set attribute \"" MU_SUSPENSION_ATTRIBUTE "\": it is reserved for "
+                        "musterd; use maintenance mode instead");
         return;
     }
     /* The last one may need help to end what it runs. */
