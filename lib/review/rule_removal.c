@@ -39,6 +39,13 @@ is_removed(const struct mu_review *review, const struct mu_config_resource *reso
            (index == MU_CONFIG_NONE || review->config->resources[index].kind != resource->kind);
 }
 
+static bool
+is_running(const struct mu_plan *plan, uint32_t primitive)
+{
+    return MU_ANY(place, plan->before, plan->before_count,
+                  place->primitive == primitive && place->node != MU_PLAN_NONE);
+}
+
 struct removed {
     const char *first; /* Null: there is none. */
     const char *names;
@@ -65,9 +72,7 @@ running_list(const struct mu_review *review, bool wants_named)
             continue;
         }
         plan = plan ? plan : mu_sched_plan(review->arena, before, MU_SCHED_STATE);
-        if (MU_ANY(place, plan->before, plan->before_count,
-                   place->primitive == i && place->node != MU_PLAN_NONE) &&
-            ++count <= NAMES_COUNT_MAX) {
+        if (is_running(plan, i) && ++count <= NAMES_COUNT_MAX) {
             mu_text_buffer_add(&names, "%s%s", first ? ", " : "", one->id);
             first = first ? first : one->id;
         }
