@@ -159,37 +159,39 @@ facts_make(struct mu_arena *arena, const struct mu_procedure_input *input,
         .has_tasks = work->tasks_count > 0 && node->state != MU_NODE_STATE_DOWN};
 }
 
-static struct mu_procedure_step
+/* The step is an argument, because its copies would exceed the limit of a stack frame. */
+static void
 drain_advance(struct mu_arena *arena, const struct mu_procedure_input *input,
-              const struct mu_drain_record *drain)
+              const struct mu_drain_record *drain, struct mu_procedure_step *step)
 {
     const struct mu_state *state = input->state;
-    struct mu_procedure_request next = request_make(drain);
-    struct mu_procedure_step edit = {0};
+    struct mu_procedure_request *next = mu_arena_new(arena, struct mu_procedure_request, 1);
     enum mu_drain_step result = MU_DRAIN_STEP_STORE;
 
+    *next = request_make(drain);
     if (!mu_state_find_node_by_name(state, drain->node)) {
-        next.drain.progress.stage = MU_DRAIN_STOPPED;
-        next.drain.progress.incident = "the node is no longer part of the cluster";
+        next->drain.progress.stage = MU_DRAIN_STOPPED;
+        next->drain.progress.incident = "the node is no longer part of the cluster";
     } else if (drain->progress.stage == MU_DRAIN_PREPARING) {
-        edit = edit_step_make(arena, input, &next.drain);
+        *step = edit_step_make(arena, input, &next->drain);
     }
-    if (mu_drain_record_is_open(&next.drain)) {
-        struct mu_drain_step_input facts = facts_make(arena, input, &next);
+    if (mu_drain_record_is_open(&next->drain)) {
+        struct mu_drain_step_input facts = facts_make(arena, input, next);
 
-        facts.is_edited = mu_procedure_step_is_empty(&edit);
-        result = mu_drain_step(arena, &facts, &next.drain);
+        facts.is_edited = mu_procedure_step_is_empty(step);
+        result = mu_drain_step(arena, &facts, &next->drain);
     }
     if (result == MU_DRAIN_STEP_EDIT) {
-        return edit;
+        return;
     }
+    *step = (struct mu_procedure_step){0};
     /* A stored step also admits a drain that has outlasted the procedure which it had joined. */
     if (result == MU_DRAIN_STEP_WAIT &&
         mu_procedure_find_active(&state->jobs, state->wall_ms).kind != MU_PROCEDURE_NONE) {
-        return (struct mu_procedure_step){0};
+        return;
     }
-    next.drain.progress.serial++;
-    return (struct mu_procedure_step){.entry = mu_procedure_make_entry(next, arena)};
+    next->drain.progress.serial++;
+    step->entry = mu_procedure_make_entry(*next, arena);
 }
 
 struct mu_procedure_step
@@ -204,7 +206,7 @@ mu_drain_director_compute(struct mu_arena *arena, const struct mu_procedure_inpu
     }
     for (uint32_t i = 0; i < record->drains_count && mu_procedure_step_is_empty(&step); i++) {
         if (mu_drain_record_is_open(&record->drains[i])) {
-            step = drain_advance(arena, input, &record->drains[i]);
+            drain_advance(arena, input, &record->drains[i], &step);
         }
     }
     return step;
