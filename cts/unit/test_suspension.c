@@ -211,6 +211,7 @@ START_TEST(test_unique_instances_are_limited_without_notifications)
     }
     configure(text.data, defaults);
     ck_assert_int_eq(mu_plan_limit_estimate(&lone.arena, snapshot_make()).excess != NULL, _i);
+    ck_assert_int_eq(mu_plan_limit_estimate(&lone.arena, snapshot_make()).is_unplannable, _i);
     ck_assert_uint_eq(mu_sched_plan(&lone.arena, snapshot_make(), 0)->before_count, 0);
 }
 END_TEST

@@ -296,6 +296,7 @@ mu_plan_limit_estimate(struct mu_arena *arena, const struct mu_snapshot *snapsho
     estimate.copies_count = estimator.copies_count;
     estimate.exceeds_memory = estimator.memory.total > MU_PLAN_MEMORY_MAX;
     estimate.is_unplannable = estimate.exceeds_memory || patterns->total > 0 ||
+                              estimator.unique.total > MU_PLAN_UNIQUE_COUNT_MAX ||
                               estimator.message.largest.size > MU_PLAN_SIZE_MAX;
     if (patterns->total > 0) {
         estimate.excess = diagnostic_make(
