@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Invariant W1: a change that meets no fault causes exactly the disruptions of its preview.
+/* Invariant D1: a change that meets no fault causes exactly the disruptions of its preview.
  *
  * A cluster that has recovered gets one change after another. Each is previewed on a dump of the
  * state, and compared with what the agents are asked to do until the cluster is idle again.
@@ -183,7 +183,7 @@ compare_disruptions(struct mu_sim *sim)
                                             one->is_fencing && one->previewed != one->observed);
 
     if (self->is_refusal_previewed != (self->request->state == MU_SIM_REQUEST_REFUSED)) {
-        mu_sim_fail(sim, "W1: only the %s has refused the change",
+        mu_sim_fail(sim, "D1: only the %s has refused the change",
                     self->is_refusal_previewed ? "preview" : "cluster");
     }
     if (self->is_overtaken || self->busy_us + POLL_US >= self->valid_us) {
@@ -196,7 +196,7 @@ compare_disruptions(struct mu_sim *sim)
         violation = wrong;
     }
     if (violation) {
-        mu_sim_fail(sim, "W1: \"%s\" was previewed %d times, and happened %d times",
+        mu_sim_fail(sim, "D1: \"%s\" was previewed %d times, and happened %d times",
                     violation->text, violation->previewed, violation->observed);
     }
 }
@@ -231,7 +231,7 @@ on_poll(struct mu_sim *sim, const struct mu_sim_event *event)
         self->busy_us = sim->world.now_us;
     }
     if (sim->world.now_us - self->asked_us > 2 * sim->options.bound_us) {
-        mu_sim_fail(sim, "W1: the cluster does not become idle after a change");
+        mu_sim_fail(sim, "D1: the cluster does not become idle after a change");
     } else if (sim->world.now_us - self->busy_us >= CALM_US) {
         if (self->request) {
             compare_disruptions(sim);
