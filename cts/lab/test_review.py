@@ -44,6 +44,7 @@ acl_target olga most
 acl_target anna all
 property enable-acl=true
 """
+CLIENT = 'import events, json, sys; print(json.dumps(events.Muster(60).ask("review", **json.load(sys.stdin))))'
 FENCE = "drbd-fence-by-handler-r0-mirror"
 
 
@@ -61,6 +62,7 @@ class Review(LabTest):
         for path in (TOP / "tools/ansible").glob("plugins/module*/*.py"):
             cls.lab.run("node1", "install", "-D", "/dev/stdin", str(Path(MODULES, *path.parts[-3:])),
                         text=path.read_text())
+        cls.lab.write("node1", "/tmp/events.py", (TOP / "lib/client/examples/events.py").read_text())
         serve(cls.lab, "node1", {"anna": "muster", "olga": "muster"})
         cls.lab.muster("node1", "--wait", "configure", "load", "update", "-", text=BASE)
         cls.base = cls.lab.muster("node1", "configure", "show", "xml").stdout
@@ -71,7 +73,7 @@ class Review(LabTest):
     def post(cls, path, body, token=""):
         return json.loads(cls.lab.run(
             "node1", "curl", "-sk", "-H", "Content-Type: application/json", "-H", f"X-Muster-Token: {token}",
-            "-d", json.dumps(body), f"https://127.0.0.1:7630/api/{path}").stdout)
+            "-d", "@-", f"https://127.0.0.1:7630/api/{path}", text=json.dumps(body)).stdout)
 
     def setUp(self):
         super().setUp()
@@ -117,8 +119,8 @@ class Review(LabTest):
         return json.loads(self.run_as(user, "muster", "--format=json", "--dry-run", *arguments, text=text))
 
     def api(self, user, **fields):
-        return self.command(user, "api", "review", *(
-            f"{name}={value if isinstance(value, str) else json.dumps(value)}" for name, value in fields.items()))
+        return json.loads(self.run_as(user, "env", "PYTHONPATH=/tmp", "/usr/bin/python3", "-c", CLIENT,
+                                      text=json.dumps(fields)))
 
     def api_edit(self, user, *arguments, text=None, **fields):
         self.run_as(user, "muster", "configure", "save", "xml", f"/tmp/{user}.xml")
@@ -191,6 +193,9 @@ class Review(LabTest):
 
     def case_limit(self):
         return self.update, "location costly /w" + "+" * 24 + "/ 1: node1"
+
+    def case_environment(self):
+        return self.update, f"primitive web {DUMMY} params fake={'x' * 140000}"
 
     def case_fatal(self):
         return self.update, "primitive bad ocf:muster:fatal params a=1"

@@ -3,10 +3,18 @@
  *
  * Invariant: a fault that the current configuration already has does not prevent a change. */
 
+#include <string.h>
+
+#include "base/text.h"
 #include "crm/agent_check.h"
 #include "job/schedule_config.h"
 #include "review/rule.h"
 #include "sched/plan_limit.h"
+
+/* execve(2) accepts 32 pages for a string, and by default 2 MiB for all strings and pointers. */
+static const size_t VARIABLE_KIB_MAX = 128;
+static const size_t ENVIRONMENT_KIB_MAX = 1536;
+static const size_t KIB = 1024;
 
 void
 mu_rule_check_schedule_value(struct mu_review *review)
@@ -31,6 +39,72 @@ mu_rule_check_agent_value(struct mu_review *review)
         if (report.count > 0) {
             mu_rule_report(review, review->config->resources[i].id, report.items[0].message)
                 ->field = report.items[0].field;
+        }
+    }
+}
+
+/* What an agent can get in its environment, under any rule. */
+struct environment {
+    size_t size;
+    size_t longest;
+};
+
+static void
+blocks_measure(const struct mu_config_blocks *sets, struct environment *sum)
+{
+    for (uint32_t i = 0; i < sets->count; i++) {
+        for (uint32_t k = 0; k < sets->blocks[i].pairs_count; k++) {
+            const struct mu_pair *pair = &sets->blocks[i].pairs[k];
+            const size_t size = sizeof("OCF_RESKEY_CRM_meta_=") + strlen(pair->name) +
+                                (pair->value ? strlen(pair->value) : 0);
+
+            sum->size += size;
+            sum->longest = size > sum->longest ? size : sum->longest;
+        }
+    }
+}
+
+/* Returns the size of the environment of resource 'index' if it exceeds a limit, or else 0. */
+static size_t
+environment_find_excess(const struct mu_config *config, uint32_t index)
+{
+    const struct mu_config_resource *resource = &config->resources[index];
+    struct environment sum = {0};
+
+    if (resource->kind != MU_RESOURCE_PRIMITIVE || resource->agent_class != MU_AGENT_OCF) {
+        return 0;
+    }
+    blocks_measure(&config->op_defaults, &sum);
+    for (uint32_t i = 0; i < resource->ops_count; i++) {
+        blocks_measure(&resource->ops[i].params, &sum);
+        blocks_measure(&resource->ops[i].meta, &sum);
+    }
+    for (; index != MU_CONFIG_NONE; index = config->resources[index].parent) {
+        blocks_measure(&config->resources[index].params, &sum);
+    }
+    return sum.longest > VARIABLE_KIB_MAX * KIB || sum.size > ENVIRONMENT_KIB_MAX * KIB ? sum.size
+                                                                                        : 0;
+}
+
+/* Such an agent could not even stop its resource, so every node would be fenced in turn. */
+void
+mu_rule_check_environment(struct mu_review *review)
+{
+    for (uint32_t i = 0; i < review->config->resources_count; i++) {
+        const char *id = review->config->resources[i].id;
+        const size_t excess = environment_find_excess(review->config, i);
+        const uint32_t old = excess > 0 && review->former
+                                 ? mu_config_find_resource(review->former, id)
+                                 : MU_CONFIG_NONE;
+
+        if (excess > (old == MU_CONFIG_NONE ? 0 : environment_find_excess(review->former, old))) {
+            const char *message = mu_text_make(
+                review->arena,
+                "the agent of resource \"%s\" could not run: its parameters exceed %zu KiB each or %zu KiB in all",
+                id, VARIABLE_KIB_MAX, ENVIRONMENT_KIB_MAX);
+
+            mu_rule_report(review, id, message)->remedies.advice = "put large values in a file";
+            return;
         }
     }
 }
