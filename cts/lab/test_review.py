@@ -308,6 +308,13 @@ class Review(LabTest):
                 "node=node2", "duration_ms=60000", "drain={}"))
             self.assertIn("would accept no writes", response["error"])
 
+    def test_a_restricted_preview_has_the_disruptions_of_hidden_resources(self):
+        self.load(f"primitive secret-mail {DUMMY}\norder secret-order Mandatory: web secret-mail")
+        self.assertCountEqual(
+            [(one["kind"], one["resource"]) for one in self.command("olga", "resource", "stop", "web")["disruptions"]],
+            [("stop", "web"), ("stop", "...")])
+        self.assertIn("stop ... on ...", self.run_as("olga", "muster", "--dry-run", "resource", "stop", "web"))
+
     def test_force_does_not_store_what_kills_the_review(self):
         daemon = self.lab.shell("node1", "pgrep -ox musterd")
         done = self.tool("--force", "configure", "primitive", "bad", "ocf:muster:fatal", "params", "a=1")

@@ -144,6 +144,20 @@ diagnostics_attach(struct mu_api *api, const struct mu_api_task *task)
     }
 }
 
+/* Returns null unless a complete review has previewed a configuration. */
+static json_t *
+disruptions_list(const struct run *run)
+{
+    const struct mu_review *review = &run->review;
+    const bool is_planned = review->stage == MU_REVIEW_LAST &&
+                            review->subject == MU_REVIEW_CONFIG && !review->obstacle &&
+                            review->outcome->plan;
+
+    return is_planned && !(run->view && run->view->is_status_hidden)
+               ? mu_review_json_write_disruptions(review->outcome, run->view)
+               : NULL;
+}
+
 static void
 findings_deliver(const struct run *run, mu_review_findings findings)
 {
@@ -153,7 +167,8 @@ findings_deliver(const struct run *run, mu_review_findings findings)
     json_auto_t *response =
         run->proposal->submit
             ? mu_review_json_make_refusal(&findings, diagnostics)
-            : mu_response_make_result(json_pack("{s:O}", "diagnostics", diagnostics));
+            : mu_response_make_result(json_pack("{s:O, s:o*}", "diagnostics", diagnostics,
+                                                "disruptions", disruptions_list(run)));
     char *text = json_dumps(response ? response : diagnostics, JSON_COMPACT);
 
     mu_assert(text);

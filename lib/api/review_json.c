@@ -112,6 +112,26 @@ mu_review_json_write_findings(const mu_review_findings *findings, const struct m
     return all;
 }
 
+json_t *
+mu_review_json_write_disruptions(struct mu_review_outcome *outcome, const struct mu_acl_view *view)
+{
+    const mu_disruptions list = mu_outcome_list_disruptions(outcome);
+    json_t *all = json_array();
+
+    for (size_t i = 0; i < list.count; i++) {
+        const struct mu_disruption *one = &list.items[i];
+        const char *resource = text_mask(view, outcome->arena, one->resource);
+        const bool is_hidden = resource && !mu_text_equal(resource, one->resource);
+
+        (void)json_array_append_new(
+            all,
+            json_pack("{s:s, s:s, s:s?}", "kind", mu_outcome_disruption_name(one->kind), "node",
+                      is_hidden ? resource : text_mask(view, outcome->arena, one->node), "resource",
+                      resource));
+    }
+    return all;
+}
+
 enum mu_review_action
 mu_review_json_read_action(const json_t *finding)
 {

@@ -32,6 +32,10 @@ json_t *mu_review_json_write_findings(const mu_review_findings *findings,
 /* Returns the action of an item of that array. An action of a later release is a warning. */
 enum mu_review_action mu_review_json_read_action(const json_t *finding);
 
+/* Returns a new array. The node of a hidden resource is hidden too. */
+json_t *mu_review_json_write_disruptions(struct mu_review_outcome *outcome,
+                                         const struct mu_acl_view *view);
+
 /* Returns the new error response if 'findings' hold a change back, or else null. 'diagnostics' is
  * their encoding. */
 json_t *mu_review_json_make_refusal(const mu_review_findings *findings, json_t *diagnostics);

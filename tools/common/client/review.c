@@ -241,13 +241,21 @@ response_present(struct mu_tool *tool, const json_t *response)
 }
 
 int
-mu_review_check_request(struct mu_tool *tool, const json_t *change, const struct mu_cib_edit *edit)
+mu_review_check_request(struct mu_tool *tool, const json_t *change, struct mu_cib_edit *edit)
 {
     json_auto_t *response =
         daemon_ask(json_pack("{s:o}", "change", json_deep_copy(change)),
                    edit ? mu_review_options_for_edit(edit) : options_for_tool(tool),
                    edit ? REVIEW_MS : URGENT_REVIEW_MS);
 
+    if (edit) {
+        json_decref(edit->disruptions);
+        edit->disruptions =
+            json_incref(json_object_get(json_object_get(response, "result"), "disruptions"));
+    }
+    if (tool->is_reviewed) {
+        return MU_TOOL_OK;
+    }
     /* Every user can preview a file, also without the right to apply it. */
     return edit && !json_object_get(response, "result") ? mu_review_check_locally(edit)
                                                         : response_present(tool, response);

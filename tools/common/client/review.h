@@ -31,9 +31,10 @@ MU_NODISCARD int mu_review_check_locally(const struct mu_cib_edit *edit);
 /* Rejects only the invalid values of 'edit', so that a statement can fail at once. */
 MU_NODISCARD int mu_review_check_values(const struct mu_cib_edit *edit);
 
-/* Reviews the request 'change' without making it. 'edit' is its source, or null. */
+/* Reviews the request 'change' without making it. 'edit' is its source, which gets the disruptions;
+ * or null. */
 MU_NODISCARD int mu_review_check_request(struct mu_tool *tool, const json_t *change,
-                                         const struct mu_cib_edit *edit);
+                                         struct mu_cib_edit *edit);
 
 /* Reviews the drain or the shutdown of 'node'. */
 MU_NODISCARD int mu_review_check_departure(struct mu_tool *tool, enum mu_review_subject subject,

@@ -268,6 +268,8 @@ mu_cib_edit_close(struct mu_cib_edit *edit)
     mu_doc_free(edit->stored);
     mu_doc_free(edit->seen);
     mu_doc_free(edit->facts);
+    json_decref(edit->disruptions);
+    edit->disruptions = NULL;
     edit->doc = edit->facts = edit->stored = edit->seen = NULL;
 }
 
@@ -693,7 +695,7 @@ check_before_commit(struct mu_cib_edit *edit)
     int code = check_nodes_count(edit, false);
 
     code = code ? code : check_nodes_count(edit, true);
-    if (code || (!is_local && (!tool->is_dry_run || tool->is_reviewed))) {
+    if (code || (!is_local && !tool->is_dry_run)) {
         return code;
     }
     code = check_text(edit);

@@ -48,6 +48,7 @@ struct mu_cib_edit {
     struct mu_review_options review; /* What differs from an ordinary command. */
     enum mu_change_source source; /* By default, it follows from the program. */
     const char *revision; /* That a commit to the cluster has made, or null. */
+    json_t *disruptions;  /* Those that the daemon has previewed, or null. */
     struct mu_doc *facts; /* What cib_facts.h added to 'doc', or null. */
 
     /* Only for Pacemaker's commands on a file, see cib_file.h. */

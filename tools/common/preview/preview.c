@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/review_json.h"
 #include "base/array.h"
 #include "base/index.h"
 #include "base/steps.h"
@@ -744,20 +745,6 @@ add_chain_json(struct mu_arena *arena, const struct mu_plan_chain *chain, json_t
     }
 }
 
-static json_t *
-disruptions_json(struct mu_review_outcome *outcome)
-{
-    const mu_disruptions list = mu_outcome_list_disruptions(outcome);
-    json_t *all = json_array();
-
-    for (size_t i = 0; i < list.count; i++) {
-        (void)json_array_append_new(
-            all, json_pack("{s:s, s:s, s:s?}", "kind", mu_outcome_disruption_name(list.items[i].kind),
-                           "node", list.items[i].node, "resource", list.items[i].resource));
-    }
-    return all;
-}
-
 void
 mu_preview_add_outcome(struct mu_tool *tool, struct mu_review_outcome *outcome,
                        const char *move, json_t *answer, struct mu_text_buffer *text)
@@ -780,7 +767,7 @@ mu_preview_add_outcome(struct mu_tool *tool, struct mu_review_outcome *outcome,
         return;
     }
     add_chain_json(text->arena, &chain, answer);
-    (void)json_object_set_new(answer, "disruptions", disruptions_json(outcome));
+    (void)json_object_set_new(answer, "disruptions", mu_review_json_write_disruptions(outcome, NULL));
     if (move) {
         (void)json_object_set_new(answer, "balance", json_string(move));
     }
@@ -848,10 +835,41 @@ add_pending(struct mu_pending_preview change, struct mu_span before, json_t *ans
     }
 }
 
+/* A plan from a part of the cluster can be wrong, but the daemon has planned with all of it. */
+static int
+show_daemon_disruptions(const struct mu_cib_edit *edit)
+{
+    struct mu_tool *tool = edit->tool;
+    struct mu_text_buffer text;
+    int code;
+
+    mu_text_buffer_init(&text, &tool->arena);
+    code = mu_preview_diff(tool, mu_cib_edit_before(edit), mu_cib_edit_after(edit), &text);
+    if (code) {
+        return code;
+    }
+    mu_tool_warn(tool, "your roles hide part of the cluster, so this preview lists only the "
+                       "disruptions, with \"...\" for a hidden name");
+    mu_text_buffer_add(&text, "the cluster would%s\n",
+                       json_array_size(edit->disruptions) > 0 ? ":" : " disrupt nothing");
+    mu_field_foreach_in(one, edit->disruptions) {
+        const char *resource = mu_field_text(one, "resource");
+
+        mu_text_buffer_add(&text, "  %s %s%s%s\n", mu_field_text_or(one, "kind", ""),
+                           resource ? resource : "", resource ? " on " : "",
+                           mu_field_text_or(one, "node", ""));
+    }
+    mu_output_print(text.data);
+    return MU_TOOL_OK;
+}
+
 int
 mu_preview_show(const struct mu_cib_edit *edit)
 {
-    return mu_preview_show_assuming(edit, NULL);
+    const bool prefers_daemon = edit->tool->is_partial && edit->disruptions;
+
+    return prefers_daemon && !edit->tool->is_json ? show_daemon_disruptions(edit)
+                                                  : mu_preview_show_assuming(edit, NULL);
 }
 
 int
@@ -916,10 +934,10 @@ mu_preview_show_assuming(const struct mu_cib_edit *edit, struct mu_snapshot *sna
             mu_text_buffer_add(&text, "\n");
         }
     }
-    if (answer) {
-        mu_tool_print_json(answer);
-        json_decref(answer);
-    } else {
+    if (answer && tool->is_partial && edit->disruptions) {
+        (void)json_object_set(answer, "disruptions", edit->disruptions);
+    }
+    if (!answer || !mu_tool_answer(tool, answer)) {
         mu_output_print(text.data);
     }
     return MU_TOOL_OK;
