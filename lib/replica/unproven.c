@@ -321,6 +321,36 @@ awaits_monitor(const struct mu_state *state, const struct mu_state_history *entr
            MU_ANY(op, primitive->ops, primitive->ops_count, op->interval_ms > 0 && !op->is_off);
 }
 
+/* A script that ignores the action "status" reports its resource as running on every node. So
+ * probes prove an agent only if it has also found the resource stopped somewhere. */
+static bool
+have_probes_differed(const struct mu_state *state, const char *resource)
+{
+    bool is_running = false;
+    bool is_stopped = false;
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_history *last =
+            mu_evidence_find_last_op(state, state->nodes[i].id, resource);
+
+        if (last && last->status == MU_OP_STATUS_DONE && mu_text_equal(last->op.name, "monitor") &&
+            !mu_evidence_is_presumed(state, last) && !mu_evidence_has_former_agent(state, last)) {
+            is_running |= shows_running(last);
+            is_stopped |= last->rc == MU_RC_NOT_RUNNING;
+        }
+    }
+    return is_running && is_stopped;
+}
+
+static bool
+is_proof(const struct mu_state *state, const struct mu_state_history *entry)
+{
+    if (entry->op.interval_ms == 0 && mu_text_equal(entry->op.name, "monitor")) {
+        return have_probes_differed(state, entry->op.resource);
+    }
+    return shows_running(entry) && !awaits_monitor(state, entry);
+}
+
 void
 mu_unproven_check_proof(struct mu_apply *apply, const struct mu_state_history *entry)
 {
@@ -329,7 +359,7 @@ mu_unproven_check_proof(struct mu_apply *apply, const struct mu_state_history *e
         agent_find(apply->state, entry->op.resource, entry->agent);
     uint64_t key;
 
-    if (!agent || !shows_running(entry) || awaits_monitor(apply->state, entry)) {
+    if (!agent || !is_proof(apply->state, entry)) {
         return;
     }
     key = agent->key;
