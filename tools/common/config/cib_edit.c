@@ -29,8 +29,6 @@
 #include "tools/common/config/xml.h"
 #include "tools/common/preview/preview.h"
 
-/* Only one of the concurrent writers wins each round, and every member can have one. */
-enum { TRIES_COUNT_MAX = MU_MEMBERS_COUNT_MAX };
 /* The daemon gives up before that and says why. */
 enum { COMMIT_MS = 30000 };
 #define CONFIG_ARENA_SIZE_MAX MU_SIZE_GIB(4)
@@ -277,7 +275,7 @@ static int
 run(struct mu_tool *tool, bool with_status, mu_cib_edit_change *change,
     void *context)
 {
-    for (unsigned i = 0; i < TRIES_COUNT_MAX; i++) {
+    for (unsigned i = 0; i < MU_PRECONDITION_TRIES_MAX; i++) {
         struct mu_cib_edit edit;
         bool was_refused;
         int code = mu_cib_edit_open(tool, with_status, &edit);

@@ -8,7 +8,11 @@
  * daemon accepts only for that revision. Further commits of the command are not conditional:
  * a command that has started to change the cluster must be able to finish. */
 
+#include "base/limits.h"
 #include "tools/common/config/cib_edit.h"
+
+/* Only one of the concurrent writers wins each round, and every member can have one. */
+enum { MU_PRECONDITION_TRIES_MAX = MU_MEMBERS_COUNT_MAX };
 
 /* Checks --if-revision, if it was given, against the cluster or file. Returns an exit code. */
 MU_NODISCARD int mu_precondition_check_current(struct mu_tool *tool);

@@ -16,11 +16,12 @@
 #include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
 #include "tools/common/client/snapshot.h"
+#include "tools/common/config/precondition.h"
 #include "tools/common/preview/audit_run.h"
 #include "tools/common/preview/preview.h"
 #include "tools/muster/commands.h"
 
-enum { TRIES_COUNT_MAX = 8, NOTES_COUNT_MAX = 1000 };
+enum { NOTES_COUNT_MAX = 1000 };
 
 struct apply {
     struct mu_tool *tool;
@@ -375,7 +376,7 @@ apply_cluster(struct apply *apply)
 {
     struct mu_tool *tool = apply->tool;
 
-    for (unsigned i = 0; i < TRIES_COUNT_MAX; i++) {
+    for (unsigned i = 0; i < MU_PRECONDITION_TRIES_MAX; i++) {
         struct report report = {0};
         struct mu_cib_edit edit;
         int code = mu_cib_edit_open(tool, true, &edit);

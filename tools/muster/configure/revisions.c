@@ -19,8 +19,6 @@
 #include "tools/muster/commands.h"
 #include "tools/muster/configure/declare.h"
 
-enum { TRIES_COUNT_MAX = 8 };
-
 /* A revision with its content, as the daemon told it. */
 struct told {
     json_t *json; /* Owned. */
@@ -414,7 +412,7 @@ roll_back(struct mu_tool *tool, const struct told *told)
     const char *first_base = NULL;
     const char *newest = NULL;
 
-    for (unsigned i = 0; i < TRIES_COUNT_MAX; i++) {
+    for (unsigned i = 0; i < MU_PRECONDITION_TRIES_MAX; i++) {
         struct mu_cib_edit edit;
         struct undone undone;
         int code = mu_cib_edit_open(tool, true, &edit);
