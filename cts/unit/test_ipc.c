@@ -421,6 +421,28 @@ START_TEST(sec_request_over_the_limit_is_dropped_at_its_header)
 }
 END_TEST
 
+START_TEST(large_response_is_a_backlog_only_for_another_response)
+{
+    static char response[4 << 20];
+
+    is_answering = false;
+    client = client_connect();
+    client_send(client, "one");
+    run_until(one_request_has_come);
+    mu_ipc_send(ipc, newest_client, MU_FRAME_RESPONSE, response, sizeof(response));
+    mu_ipc_send(ipc, newest_client, MU_FRAME_EVENT, "1", 1);
+    run_until(some_turns_have_passed);
+    ck_assert_uint_eq(gone_count, 0);
+    client_send(client, "two");
+    run_until(two_requests_have_come);
+    mu_ipc_send(ipc, newest_client, MU_FRAME_RESPONSE, "2", 1);
+    pauses = 0;
+    run_until(some_turns_have_passed);
+    ck_assert_uint_eq(gone_count, 1);
+    close(client);
+}
+END_TEST
+
 /* A subscriber that stops reading must not hold the daemon's memory. */
 START_TEST(sec_client_that_stops_reading_is_dropped)
 {
@@ -557,6 +579,7 @@ main(void)
     tcase_add_test(server, client_that_leaves_early_is_forgotten);
     tcase_add_test(server, sec_garbage_is_dropped);
     tcase_add_test(server, sec_request_over_the_limit_is_dropped_at_its_header);
+    tcase_add_test(server, large_response_is_a_backlog_only_for_another_response);
     tcase_add_test(server, sec_client_that_stops_reading_is_dropped);
     tcase_add_test(server, sec_hundreds_of_connections_leave_room_for_service);
     tcase_add_test(server, sec_hoarders_do_not_keep_others_from_asking);

@@ -73,6 +73,7 @@ struct client {
     struct output *output_first;
     struct output *output_last;
     size_t output_size;             /* Bytes in the list, sent ones too. */
+    const struct output *response;  /* The newest one in the list, or null. */
     struct mu_instant output_moved; /* When it last took something. */
     int64_t tokens_milli;           /* Requests it may make now, in 1/1000. */
     struct mu_instant tokens_at;    /* When they were counted. */
@@ -176,6 +177,9 @@ client_write(struct client *client)
         }
         client->output_first = output->next;
         client->output_size -= output->size;
+        if (output == client->response) {
+            client->response = NULL;
+        }
         if (!output->next) {
             client->output_last = NULL;
         }
@@ -207,10 +211,21 @@ client_queue(struct client *client, enum mu_frame_kind kind, struct mu_mapping_t
     }
     client->output_last = output;
     client->output_size += output->size;
+    if (kind == MU_FRAME_RESPONSE) {
+        client->response = output;
+    }
     client_write(client);
     if (client->output_first) {
         ipc_sweep_soon(client->ipc);
     }
+}
+
+/* An event can occur while the client is reading a large response, which is no backlog then. */
+static size_t
+client_backlog_size(const struct client *client, enum mu_frame_kind kind)
+{
+    return client->output_size -
+           (kind == MU_FRAME_EVENT && client->response ? client->response->size : 0);
 }
 
 void
@@ -233,7 +248,7 @@ mu_ipc_send_mapped(struct mu_ipc *ipc, uint64_t client_id, enum mu_frame_kind ki
         client_doom(client, "the response is too large");
         return;
     }
-    if (client->output_size > EVENTS_SIZE_MAX) {
+    if (client_backlog_size(client, kind) > EVENTS_SIZE_MAX) {
         client_doom(client, "the client is not reading its responses");
         return;
     }
