@@ -66,7 +66,7 @@ step_compute(void *user, struct mu_arena *arena)
 
     input.snapshot = runner->config.snapshot(runner->config.user, arena, &input.facts);
     runner->step_size = 0;
-    if (input.snapshot) {
+    if (input.snapshot || mu_core_is_planning_suspended(runner->config.core)) {
         struct mu_procedure_step step = mu_procedure_step(arena, &input);
         const struct mu_span bytes = mu_body_encode(arena, mu_procedure_step_visit, &step);
 

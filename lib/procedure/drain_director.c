@@ -172,10 +172,12 @@ drain_advance(struct mu_arena *arena, const struct mu_procedure_input *input,
     if (!mu_state_find_node_by_name(state, drain->node)) {
         next->drain.progress.stage = MU_DRAIN_STOPPED;
         next->drain.progress.incident = "the node is no longer part of the cluster";
+    } else if (!input->snapshot) {
+        mu_drain_step_end_suspended(&next->drain);
     } else if (drain->progress.stage == MU_DRAIN_PREPARING) {
         *step = edit_step_make(arena, input, &next->drain);
     }
-    if (mu_drain_record_is_open(&next->drain)) {
+    if (input->snapshot && mu_drain_record_is_open(&next->drain)) {
         struct mu_drain_step_input facts = facts_make(arena, input, next);
 
         facts.is_edited = mu_procedure_step_is_empty(step);

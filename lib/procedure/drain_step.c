@@ -17,6 +17,8 @@ enum {
     AUDIT_SIZE_MAX = 4096,
 };
 
+static const char SUSPENDED[] = "planning is suspended, so no resource can move";
+
 struct stepping {
     struct mu_arena *arena;
     const struct mu_drain_step_input *input;
@@ -134,7 +136,7 @@ takeover_await(const struct stepping *work)
 
     /* Without a plan no harm shows, and the resources would move at some later time. */
     if (work->snapshot && mu_suspension_find_cause(work->arena, work->snapshot)) {
-        return drain_refuse(work, "planning is suspended, so no resource can move");
+        return drain_refuse(work, SUSPENDED);
     }
     if (obstacle && (work->elapsed_ms >= work->drain->timeout_ms ||
                      (replicas.harm && !replicas.is_temporary))) {
@@ -319,6 +321,18 @@ mu_drain_step(struct mu_arena *arena, const struct mu_drain_step_input *input,
         return takeover_await(&work);
     }
     return progress->stage == MU_DRAIN_PREPARING ? standby_await(&work) : moves_await(&work);
+}
+
+void
+mu_drain_step_end_suspended(struct mu_drain_record *drain)
+{
+    if (drain->progress.stage == MU_DRAIN_WAITING) {
+        drain->progress.stage = MU_DRAIN_REFUSED;
+        drain->progress.obstacle = SUSPENDED;
+    } else {
+        drain->progress.stage = MU_DRAIN_STOPPED;
+        drain->progress.incident = SUSPENDED;
+    }
 }
 
 int64_t

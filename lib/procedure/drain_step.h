@@ -49,4 +49,7 @@ typedef MU_VEC(struct mu_pair) mu_drain_roles;
 mu_drain_roles mu_drain_step_list_displaced(struct mu_arena *arena,
                                             const struct mu_snapshot *snapshot, const char *node);
 
+/* Ends an open drain because planning is suspended. */
+void mu_drain_step_end_suspended(struct mu_drain_record *drain);
+
 #endif /* MU_PROCEDURE_DRAIN_STEP_H */

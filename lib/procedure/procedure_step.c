@@ -254,12 +254,13 @@ mu_procedure_poll(struct mu_arena *arena, const struct mu_procedure_input *input
 struct mu_procedure_step
 mu_procedure_step(struct mu_arena *arena, const struct mu_procedure_input *input)
 {
-    step_function *const function = step_function_find(input);
+    step_function *const function = input->snapshot ? step_function_find(input) : NULL;
     struct mu_procedure_step step = {0};
 
-    if (is_update_due(input)) {
+    if (input->snapshot && is_update_due(input)) {
         step = mu_update_step_compute(arena, input);
-    } else if (!function && mu_balance_step_poll(arena, input).need == MU_PROCEDURE_NEED_ANALYSIS) {
+    } else if (input->snapshot && !function &&
+               mu_balance_step_poll(arena, input).need == MU_PROCEDURE_NEED_ANALYSIS) {
         step = mu_balance_step_compute(arena, input);
     }
     if (function && step.entry.update.size == 0) {

@@ -73,6 +73,7 @@ bool mu_procedure_is_in_progress(const struct mu_state *state);
 struct mu_procedure_poll mu_procedure_poll(struct mu_arena *arena,
                                            const struct mu_procedure_input *input);
 
+/* A null snapshot means that planning is suspended: drains end, and other procedures wait. */
 struct mu_procedure_step mu_procedure_step(struct mu_arena *arena,
                                            const struct mu_procedure_input *input);
 
