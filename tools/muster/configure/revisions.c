@@ -30,6 +30,7 @@ struct told {
 /* The changes by operators and their scripts that a rollback undoes. */
 struct undone {
     const char *newest; /* The revision of the last one; null if there is none. */
+    MU_VEC(const char *) foreign; /* For "-N": the titles of those by other users. */
     enum mu_preserve_scope scope;
     enum mu_preserve_mode mode;
 };
@@ -305,14 +306,16 @@ static int
 undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_undone)
 {
     json_auto_t *answer = NULL;
+    json_auto_t *hello = NULL;
     size_t overrides = 0;
     size_t count = 0;
     int code = mu_client_get(tool, "revisions", &answer);
     const json_t *revisions = json_object_get(answer, "revisions");
 
     *ret_undone = (struct undone){0};
+    code = code || !target->is_relative ? code : mu_client_get(tool, "hello", &hello);
     for (size_t i = 0; !code && i < json_array_size(revisions); i++) {
-        const json_t *one = json_array_get(revisions, i);
+        json_t *one = json_array_get(revisions, i);
         const char *name = mu_field_text(one, "revision");
         enum counting counting = SKIPPED;
 
@@ -321,6 +324,11 @@ undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_
         }
         count += mu_writers_is_operator(writer_of(one));
         overrides += writer_of(one) == MU_WRITER_OVERRIDE;
+        if (hello && mu_writers_is_operator(writer_of(one)) &&
+            !mu_field_text_equals(one, "by", mu_field_text(hello, "user"))) {
+            *mu_vec_add(&tool->arena, &ret_undone->foreign) =
+                title(tool, &(struct told){.json = one, .name = name});
+        }
         if (!ret_undone->newest) {
             code = counting_find(tool, revisions, i, &counting);
         }
@@ -388,6 +396,8 @@ go_back(struct mu_tool *tool, const struct told *told, const struct undone *undo
             return code;
         }
     }
+    mu_tool_warn_all(tool, "this undoes a change by another user", undone->foreign.items,
+                     undone->foreign.count);
     if (!tool->is_dry_run &&
         !mu_tool_ask(tool,
                      mu_text_make(&tool->arena, "Roll back to revision %s",
