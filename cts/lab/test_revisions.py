@@ -168,6 +168,36 @@ class Revisions(LabTest):
         self.good("--force", "configure", "load", "replace", "/tmp/old.xml")
         self.assertEqual(self.configuration(), before)
 
+    def test_a_forced_replace_ends_the_overrides_of_omitted_nodes(self):
+        load, text = ("configure", "load", "replace", "-"), "property stonith-enabled=false"
+        self.addCleanup(self.good, "node", "attribute", "node2", "delete", "room")
+        self.good("node", "attribute", "node2", "set", "room", "7")
+        self.good("node", "standby", "node1", "--for", "1h")
+        self.good("node", "standby", "node2")
+        self.good("node", "maintenance", "node3")
+        before = self.configuration()
+        self.good(*load, text=text)
+        self.good("--force", *load, text="<constraints/>")
+        self.good("--force", *load, text=self.good("configure", "show"))
+        self.assertEqual(self.configuration(), before)
+        self.assertIn("changes an override", self.done("--force", *load, text=text).stderr)
+        self.assertNotRegex(self.configuration(), "(standby|maintenance)=(on|true)|rule")
+        self.assertIn("room=7", self.configuration())
+
+    def test_rollback_warns_about_the_change_of_another_user(self):
+        before = self.configuration()
+        self.lab.shell("node1", "groupadd -f muster; useradd -G muster bob; "
+                       "runuser -u bob -- muster configure property batch-limit=7 -m tuning")
+        self.assertRegex(self.tool("rollback", "-1").stderr, "(?s)another user.*bob@node1.*tuning.*confirmation")
+        self.assertIn("bob@node1", self.done("rollback", "-1", "--yes").stderr)
+        self.assertEqual(self.configuration(), before)
+        self.assertNotIn("another user", self.done("rollback", "-1", "--yes").stderr)
+
+    def test_concurrent_applies_all_succeed(self):
+        self.lab.shell("node1", "seq 24 | xargs -P 24 -I @ sh -c "
+                       "'echo property writer-@=1 | muster apply --update --no-wait -'")
+        self.assertEqual(self.configuration().count("writer-"), 24)
+
     def test_a_value_of_an_unknown_writer_needs_force(self):
         self.replicate()
         self.good("node", "attribute", "node2", "set", "copy", "broken")

@@ -470,6 +470,46 @@ mu_preserve_classify_origin(struct mu_arena *arena, struct mu_span text)
     return origin;
 }
 
+static bool
+is_single_section(struct mu_span text)
+{
+    struct mu_doc *doc;
+    bool is_whole;
+
+    if (mu_doc_parse(text, &doc, NULL)) {
+        return false;
+    }
+    is_whole = mu_doc_is(mu_doc_root(doc), "cib") || mu_doc_is(mu_doc_root(doc), "configuration");
+    mu_doc_free(doc);
+    return !is_whole;
+}
+
+void
+mu_preserve_remove_node_overrides(struct mu_arena *arena, struct mu_doc *doc, struct mu_span text)
+{
+    struct mu_workspace workspace;
+    struct mu_report report;
+    bool is_changed = false;
+
+    mu_report_init(&report, arena);
+    if (mu_workspace_open(&workspace, arena, doc, &report) == 0) {
+        const struct mu_graft graft = {&workspace, mu_cib_entry_list(arena, workspace.doc)};
+
+        for (size_t i = 0; i < graft.entries->list.count; i++) {
+            const struct mu_cib_entry *entry = graft.entries->list.items[i];
+
+            if (entry->is_active && mu_doc_is(entry->holder, "node")) {
+                mu_graft_remove_cib_entry(&graft, entry);
+                is_changed = true;
+            }
+        }
+    }
+    if (is_changed && !is_single_section(text)) {
+        mu_workspace_save(&workspace, doc);
+    }
+    mu_workspace_close(&workspace);
+}
+
 /* An override is undone only if the operator can mean nothing else. */
 enum mu_preserve_scope
 mu_preserve_rollback_scope(size_t declarations, size_t overrides)

@@ -92,4 +92,9 @@ enum mu_preserve_author mu_preserve_classify_author(struct mu_arena *arena,
 mu_preserve_findings mu_preserve_merge_into_proposal(struct mu_arena *arena,
                                                      const struct mu_preserve *preserve);
 
+/* Removes the standby and maintenance of nodes from 'doc' before 'text' replaces it, because the
+ * nodes that a text omits stay. Does nothing if 'text' is the XML of a single section. */
+void mu_preserve_remove_node_overrides(struct mu_arena *arena, struct mu_doc *doc,
+                                       struct mu_span text);
+
 #endif /* MU_CRM_PRESERVE_H */

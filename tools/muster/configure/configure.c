@@ -486,6 +486,8 @@ mu_muster_configure_put(struct mu_cib_edit *edit, const char *thing,
     if (is_apply) {
         mode = is_whole ? "push" : "update";
         preserve = MU_PRESERVE_APPLY;
+    } else if (is_whole) {
+        mu_declare_reset_node_overrides(edit, mu_tool_span(text, size));
     }
     while (blank < size && strchr(" \t\r\n", text[blank])) {
         blank++;

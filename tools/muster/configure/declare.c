@@ -212,6 +212,18 @@ mu_declare_preserve_on_replace(struct mu_cib_edit *edit, struct mu_preserve pres
                                       mu_cib_edit_restore_mode() != MU_CIB_EDIT_RESTORE);
 }
 
+void
+mu_declare_reset_node_overrides(struct mu_cib_edit *edit, struct mu_span text)
+{
+    struct mu_tool *tool = edit->tool;
+
+    if (!tool->file && mu_cib_edit_restore_mode() == MU_CIB_EDIT_NO_RESTORE &&
+        !mu_arguments_has(tool, "--edited") &&
+        (tool->is_forced || mu_arguments_has(tool, "--replace-overrides"))) {
+        mu_preserve_remove_node_overrides(&tool->arena, edit->doc, text);
+    }
+}
+
 int
 mu_declare_preserve_on_load(struct mu_cib_edit *edit, struct mu_span text,
                             enum mu_preserve_mode mode, bool is_whole)

@@ -30,4 +30,7 @@ MU_NODISCARD int mu_declare_mark_removal(struct mu_cib_edit *edit);
 MU_NODISCARD int mu_declare_rebase_draft(struct mu_cib_edit *edit, struct mu_doc *before,
                                          struct mu_doc *after, bool is_forced);
 
+/* Call it before "load replace" applies 'text'. It does nothing unless the options ask for it. */
+void mu_declare_reset_node_overrides(struct mu_cib_edit *edit, struct mu_span text);
+
 #endif /* MU_TOOLS_MUSTER_DECLARE_H */
