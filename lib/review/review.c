@@ -116,7 +116,6 @@ state_take(struct mu_review *review, struct mu_state *state, uint32_t coordinato
         review->options = (struct mu_review_options){.entrance = MU_ENTRANCE_API};
     }
     trial.base_revision = NULL;
-    trial.source = MU_SOURCE_EXTERNAL; /* No other source is valid at every feature level. */
     review->outcome =
         mu_outcome_apply(state, &trial, coordinator, review->host.now_ms, review->arena);
 }
