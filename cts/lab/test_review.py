@@ -315,6 +315,18 @@ class Review(LabTest):
             [("stop", "web"), ("stop", "...")])
         self.assertIn("stop ... on ...", self.run_as("olga", "muster", "--dry-run", "resource", "stop", "web"))
 
+    def test_a_script_that_always_reports_success_costs_no_node(self):
+        """The second probe waits until the first node has run a monitor too. The third finds no script."""
+        for node, status in ("node2", "echo >>/run/asked"), ("node3", "until [ -e /run/go ]; do sleep 0.1; done"):
+            self.lab.run(node, "install", "/dev/stdin", "/etc/init.d/part",
+                         text=f'#!/bin/sh\n[ "$1" = status ] || exit 1\n{status}\n')
+        self.good("--force", "configure", "primitive", "part", "lsb:part", "op", "monitor", "interval=1s",
+                  "timeout=300s", "meta", "resource-stickiness=100")
+        self.lab.wait(lambda: len(self.lab.shell("node2", "cat /run/asked", check=False)) > 2, "a monitor has run")
+        self.lab.run("node3", "touch", "/run/go")
+        self.lab.wait(lambda: self.status()["fencing"] or "never" in self.tool("why", "part").stdout, "a stop fails")
+        self.assertEqual(self.status()["fencing"], [])
+
     def test_force_does_not_store_what_kills_the_review(self):
         daemon = self.lab.shell("node1", "pgrep -ox musterd")
         done = self.tool("--force", "configure", "primitive", "bad", "ocf:muster:fatal", "params", "a=1")

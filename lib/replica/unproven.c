@@ -14,6 +14,8 @@
 #include "model/status_edit.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
+#include "replica/safety.h"
+#include "sched/intent.h"
 
 /* A resource that starts within this time costs no write to disk. */
 static const int64_t STORE_DELAY_MS = 2000;
@@ -342,13 +344,30 @@ have_probes_differed(const struct mu_state *state, const char *resource)
     return is_running && is_stopped;
 }
 
+/* The monitor of a resource that a probe has found can run before the other probes have ended. */
+static bool
+may_be_found_twice(const struct mu_state *state, const struct mu_state_history *entry)
+{
+    const char *id = entry->op.resource;
+    const struct mu_state_history *last = mu_evidence_find_last_op(state, entry->node_id, id);
+    const uint32_t index = mu_state_find_primitive(state->config, id);
+
+    return last && mu_text_equal(last->op.name, "monitor") && index != MU_CONFIG_NONE &&
+           !mu_intent_is_multi_instance(state->config, index) &&
+           MU_ANY(node, state->nodes, state->nodes_count,
+                  node->id != entry->node_id && mu_state_is_reachable(state, node->id) &&
+                      (mu_safety_hold(state, node, id) != MU_HOLD_NO ||
+                       mu_unproven_find_block(state, node->id, id)));
+}
+
 static bool
 is_proof(const struct mu_state *state, const struct mu_state_history *entry)
 {
     if (entry->op.interval_ms == 0 && mu_text_equal(entry->op.name, "monitor")) {
         return have_probes_differed(state, entry->op.resource);
     }
-    return shows_running(entry) && !awaits_monitor(state, entry);
+    return shows_running(entry) && !awaits_monitor(state, entry) &&
+           !may_be_found_twice(state, entry);
 }
 
 void
