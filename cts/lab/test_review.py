@@ -189,7 +189,7 @@ class Review(LabTest):
         return self.update, "primitive nightly ocf:muster:schedule params command=true when=daily where=there"
 
     def case_agent_value(self):
-        return self.update, "primitive pg ocf:muster:postgresql params without_standby=maybe"
+        return self.update, "primitive pg ocf:muster:postgresql params without_standby=maybe meta is-managed=false"
 
     def case_limit(self):
         return self.update, "location costly /w" + "+" * 24 + "/ 1: node1"

@@ -273,7 +273,7 @@ mu_check_jobs_plan(struct mu_sim *sim, uint32_t node)
     const struct mu_plan *plans[2];
 
     mu_job_table_init(&without.jobs);
-    without.jobs.update = state->jobs.update; /* It drains nodes, and is not a job. */
+    without.jobs.update = state->jobs.update;         /* It drains nodes, and is not a job. */
     without.jobs.procedures = state->jobs.procedures; /* A drill keeps a fenced node in standby. */
     without.job_entries_count = 0;
     mu_arena_reset(scratch);
