@@ -62,6 +62,7 @@ class Revisions(LabTest):
         self.good("maintenance", "start", "resource", "a", "--for", "1h")
         self.good("node", "standby", "node3")
         self.good("resource", "ban", "dbs", "node2")
+        self.settle()
         expected = self.configuration()
         for command in (("apply", "/tmp/old.crm"), ("apply", "--force", "/tmp/old.xml"),
                         ("configure", "load", "update", "/tmp/old.crm"),
@@ -337,6 +338,15 @@ class Revisions(LabTest):
             "rollback", "-1", "--dry-run").replace("- primitive a", "- "))
         self.good("configure", "load", "update", "-", text="node node2")
         self.assertIn("copy=stale", self.configuration())
+
+    def test_apply_counts_actions_that_finish_before_its_commit(self):
+        names = [f"r{index}" for index in range(12)]
+        self.good("apply", "-", text="".join(f"primitive {name} ocf:heartbeat:Delay startdelay=0 mondelay=0 "
+                                             "stopdelay=0.2\n" for name in names)
+                  + f"group g {' '.join(names)}\nproperty stonith-enabled=false")
+        self.good("resource", "stop", "g")
+        self.lab.run("node1", "strace", "-o", "/dev/null", "-e", "inject=connect:delay_enter=400000",
+                     "muster", "apply", "--update", "-", text="rsc_defaults priority=1")
 
     def test_apply_tells_what_came_of_each_action(self):
         self.define("a")

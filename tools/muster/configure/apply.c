@@ -138,18 +138,19 @@ apply_once(struct apply *apply, struct mu_cib_edit *edit,
            struct report *report)
 {
     struct mu_tool *tool = apply->tool;
-    json_auto_t *notes = NULL;
     int code;
 
     code = mu_muster_input_put(edit, &apply->input);
     if (!code && !tool->is_dry_run && mu_cib_edit_has_changed(edit)) {
+        /* The plan includes actions of earlier changes, which can finish before the commit. */
+        json_auto_t *notes = journal(tool);
+
+        report->last_note = journal_last(notes);
         code = foresee(apply, edit, report);
     }
     if (code) {
         return code;
     }
-    notes = journal(tool);
-    report->last_note = journal_last(notes);
     edit->is_silent = true;
     code = mu_cib_edit_commit(edit);
     /* After a concurrent change, as by an agent, the audit has compared unrelated states. */
