@@ -427,6 +427,7 @@ class NarrowRole(Views):
         self.assertIn("ha_cluster_pacemaker_resources", self.printed("bert", "metrics"))
         self.check_no_plan_from_hidden_status()
         self.check_changes_need_no_status()
+        self.check_changes_need_no_nodes_section()
         self.check_hidden_job_is_unknown()
         answer = self.printed("eve", "--format", "json", "resource", "restart", "web")
         self.assertTrue(json.loads(answer)[0]["restarted"])
@@ -466,6 +467,14 @@ class NarrowRole(Views):
             self.assertIn("the effect on the cluster is unknown", done.stdout + done.stderr)
             self.assertNotEqual(self.configuration(), before, line)
         self.printed("carl", "maintenance", "stop", "resource", "web")
+        self.settle()
+
+    def check_changes_need_no_nodes_section(self) -> None:
+        self.load("role editor read cib write meta:web deny xpath:/cib/configuration/nodes\n")
+        self.assertRegex(self.as_user("carl", "--dry-run", "resource", "stop", "web").stdout,
+                         "stop +web on")
+        for verb in ("stop", "start"):
+            self.printed("carl", "resource", verb, "web")
         self.settle()
 
     def check_hidden_job_is_unknown(self) -> None:

@@ -95,6 +95,10 @@ add_nodes(struct mu_cib_edit *edit, const json_t *nodes)
     const struct mu_doc_element *section = mu_doc_first_named(configuration, "nodes");
     bool is_changed = false;
 
+    /* The entries would count as a change of a section that the user's roles hide. */
+    if (edit->tool->is_partial && !section) {
+        return;
+    }
     mu_field_foreach_in(node, nodes) {
         const char *name = mu_field_text(node, "name");
 
