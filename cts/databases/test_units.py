@@ -9,7 +9,7 @@ import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../lab")
-import test_systemd
+import booted
 from lab import run_tests
 from managers import Muster
 
@@ -24,12 +24,12 @@ AGENTS = ("systemd:sleeper@b", "systemd:x.timer", "systemd:x.socket", "systemd:s
 @unittest.skipUnless(shutil.which("systemd-nspawn"), "needs the package systemd-container")
 class Units(unittest.TestCase):
     def setUp(self):
-        self.machine = machine = test_systemd.Machine()
+        self.machine = machine = booted.Machine()
         self.addCleanup(machine.end)
         machine.make()
         for name, text in FILES.items():
             machine.write(f"etc/systemd/system/{name}", text)
-        if not test_systemd.Systemd.install_into(machine):
+        if not booted.install_into(machine):
             self.skipTest("musterd is not built")
         if not machine.boot():
             self.skipTest(machine.excuse())

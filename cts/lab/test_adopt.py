@@ -16,8 +16,7 @@ import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import test_setup  # noqa: E402
-import test_systemd  # noqa: E402
+import booted  # noqa: E402
 from lab import SKIPPED, run_tests  # noqa: E402
 from test_database import DATA, PROGRAMS  # noqa: E402
 
@@ -127,7 +126,7 @@ class PacemakerTest(unittest.TestCase):
     names = NAMES
 
     def setUp(self):
-        self.network = test_setup.Network()
+        self.network = booted.Network()
         self.addCleanup(self.network.end)
         self.machines = [self.boot(name, number) for number, name in enumerate(self.names, 1)]
 
@@ -135,14 +134,14 @@ class PacemakerTest(unittest.TestCase):
         """Changes the files of a machine before it boots."""
 
     def boot(self, name, number):
-        machine = test_systemd.Machine()
+        machine = booted.Machine()
         self.addCleanup(machine.end)
         machine.make()
-        test_setup.mask_generators(machine)
+        booted.mask_generators(machine)
         packages = glob.glob(f"{os.environ.get('MUSTER_PACKAGES')}/muster_*.deb")
-        if not packages and not test_systemd.Systemd.install_into(machine):
+        if not packages and not booted.install_into(machine):
             self.skipTest("musterd is not built")
-        conf = test_systemd.COROSYNC
+        conf = booted.COROSYNC
         start, end = conf.index(" node {"), conf.index("}\nquorum")
         machine.write("etc/corosync/corosync.conf", conf[:start] + "".join(
             NODE.format(*each) for each in enumerate(self.names, 1)) + conf[end:].replace(

@@ -10,9 +10,8 @@ import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import test_systemd  # noqa: E402
+import booted  # noqa: E402
 from lab import SKIPPED, run_tests  # noqa: E402
-from test_package import first_cluster  # noqa: E402
 
 HANDLERS = "/usr/lib/drbd"
 PROGRAMS = "usr/libexec/muster/pcmk"
@@ -42,12 +41,12 @@ CALL = f"""env -i PATH=/sbin:/usr/sbin:/bin:/usr/bin DRBD_RESOURCE=r0 DRBD_PEER=
 
 class Drbd(unittest.TestCase):
     def setUp(self):
-        self.machine = machine = test_systemd.Machine()
+        self.machine = machine = booted.Machine()
         self.addCleanup(machine.end)
         machine.make()
-        if not test_systemd.Systemd.install_into(machine):
+        if not booted.install_into(machine):
             self.skipTest("musterd is not built")
-        machine.write("etc/corosync/corosync.conf", first_cluster())
+        machine.write("etc/corosync/corosync.conf", booted.first_cluster())
         for name in os.listdir(machine.path(PROGRAMS)):
             path = machine.path(f"usr/sbin/{name}")
             if os.path.lexists(path):

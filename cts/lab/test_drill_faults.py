@@ -17,6 +17,7 @@ import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import booted
 import test_setup
 from lab import SKIPPED, run_tests
 
@@ -162,7 +163,7 @@ class Faults(unittest.TestCase):
         return os.stat(path).st_rdev
 
     def setUp(self):
-        self.network = test_setup.Network()
+        self.network = booted.Network()
         self.addCleanup(self.network.end)
         self.active, self.standby = self.boot("node1", 1), self.boot("node2", 2)
         certificate = self.active.run("openssl req -x509 -newkey ed25519 -nodes -subj /CN=site"

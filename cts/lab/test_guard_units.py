@@ -18,10 +18,9 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, f"{HERE}/../../tools/lab"]
+from booted import UNITS, Machine, first_cluster, packages_get  # noqa: E402
 from lab import Lab, run_tests  # noqa: E402
 from muster_lab import watchdog  # noqa: E402
-from test_package import first_cluster, packages_get  # noqa: E402
-from test_systemd import UNITS, Machine  # noqa: E402
 
 DPKG = "dpkg --force-confold --force-unsafe-io --no-triggers"
 SERVICE = "pgrep -fx '/bin/sleep 54322'"

@@ -5,21 +5,18 @@ services run, and go without a trace.
 
 They are built first, unless MUSTER_PACKAGES names the folder where they are."""
 
-import glob
 import json
 import os
-import re
 import shutil
 import subprocess
 import sys
-import tempfile
 import unittest
 
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
+from booted import Machine, first_cluster, packages_get  # noqa: E402
 from lab import run_tests  # noqa: E402
-from test_systemd import Machine  # noqa: E402
 
 INSTALL = "DEBIAN_FRONTEND=noninteractive dpkg --force-confold -i /muster.deb"
 WEB_PEM = "/etc/muster/web-self-signed.pem"
@@ -32,31 +29,6 @@ echo real | gzip >dlm/usr/share/man/man8/dlm_stonith.8.gz
 printf '%s\\n' 'Package: dlm-controld' 'Version: 99' 'Architecture: all' \\
     'Maintainer: none' 'Description: files of dlm-controld' >dlm/DEBIAN/control
 dpkg-deb --build dlm /dlm.deb"""
-
-
-def first_cluster():
-    """corosync.conf as muster-setup(7) gives it, for its first node alone."""
-    with open(f"{HERE}/../../man/muster-setup.7", encoding="utf-8") as page:
-        text = re.search(r"^totem \{.*?^\.Ed", page.read(), re.M | re.S).group()[:-3]
-    text = re.sub(r" +node \{[^}]*nodeid: [23][^}]*\}\n", "", text)
-    return text.replace("192.0.2.1", "127.0.0.1") + \
-        "system {\n    sched_rr: no\n    move_to_root_cgroup: no\n" \
-        "    allow_knet_handle_fallback: yes\n}\n"
-
-
-def packages_get(test_class):
-    """The packages in MUSTER_PACKAGES, or new ones that last as long as the class."""
-    packages = glob.glob(f"{os.environ.get('MUSTER_PACKAGES')}/*.deb")
-    if packages:
-        return packages
-    if not shutil.which("dh"):
-        raise unittest.SkipTest("debhelper is not installed")
-    folder = tempfile.mkdtemp(prefix="muster-packages.")
-    test_class.addClassCleanup(shutil.rmtree, folder)
-    done = subprocess.run([f"{HERE}/../deb", folder], capture_output=True, text=True, check=False)
-    if done.returncode:
-        raise AssertionError(done.stdout + done.stderr)
-    return glob.glob(f"{folder}/*.deb")
 
 
 class Package(unittest.TestCase):

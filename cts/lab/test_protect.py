@@ -10,8 +10,7 @@ import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import test_setup  # noqa: E402
-import test_systemd  # noqa: E402
+import booted  # noqa: E402
 from lab import SKIPPED, run_tests  # noqa: E402
 
 VIP = "192.0.2.10"
@@ -33,37 +32,10 @@ FILES = {
 }
 
 
-def boot_cluster(count, add_cleanup):
-    """Returns the network and the machines node1... (192.0.2.1...) of a cluster without fencing."""
-    network = test_setup.Network()
-    add_cleanup(network.end)
-    machines = []
-    command = "muster cluster init --name web --yes"
-    for number in range(1, count + 1):
-        machine = test_systemd.Machine()
-        add_cleanup(machine.end)
-        machine.make()
-        test_setup.mask_generators(machine)
-        if not test_systemd.Systemd.install_into(machine):
-            raise unittest.SkipTest("musterd is not built")
-        machine.write(test_setup.CONF[1:], test_setup.EXAMPLE)
-        machine.write("etc/hostname", f"node{number}\n")
-        machine.write("var/www/html/index.html", f"node{number}\n")
-        for name, text in FILES.items():
-            machine.write(name, text)
-        if not machine.boot():
-            raise unittest.SkipTest(machine.excuse())
-        network.plug(machine, number)
-        command = test_setup.command_in(machine.run(f"rm -f /etc/corosync/authkey; {command}"))
-        machines.append(machine)
-    network.run("ip", "address", "add", "192.0.2.99/24", "dev", "ring")
-    return network, machines
-
-
 class Protect(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.network, (cls.one, cls.two) = boot_cluster(2, cls.addClassCleanup)
+        cls.network, (cls.one, cls.two) = booted.boot_cluster(2, cls.addClassCleanup, FILES)
 
     def both(self, command):
         return [machine.run(command, check=False) for machine in (self.one, self.two)]

@@ -12,8 +12,8 @@ import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import booted  # noqa: E402
 import test_database  # noqa: E402
-import test_protect  # noqa: E402
 from lab import SKIPPED, Lab, run_tests  # noqa: E402
 from test_database import ADDRESS, PROGRAMS  # noqa: E402
 
@@ -33,7 +33,7 @@ VIP, READ_VIP = "192.0.2.10", "192.0.2.11"
 class Debian(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.network, (cls.one, cls.two) = test_protect.boot_cluster(2, cls.addClassCleanup)
+        cls.network, (cls.one, cls.two) = booted.boot_cluster(2, cls.addClassCleanup)
         cls.both(f"systemctl stop {UNIT}; {CREATE}; systemctl start {UNIT}")
         cls.one.run(f"{PSQL} -c \"create role app login superuser password 'x'\""
                     " -c 'create table t as select 1 n'")

@@ -14,6 +14,7 @@ import unittest
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
+import booted  # noqa: E402
 import test_database  # noqa: E402
 import test_setup  # noqa: E402
 from lab import SKIPPED, Lab, LabTest, run_tests  # noqa: E402
@@ -225,7 +226,7 @@ class Reuse(unittest.TestCase):
     def test_a_removed_node_starts_an_empty_cluster(self):
         self.machines = {f"node{number}": self.boot(f"node{number}", number) for number in (1, 2)}
         node1, node2 = self.machines.values()
-        node2.run(test_setup.command_in(node1.run("muster cluster init --name old --yes")))
+        node2.run(booted.command_in(node1.run("muster cluster init --name old --yes")))
         node1.wait("muster configure property stonith-enabled=false", "changes are accepted")
         node1.run("muster --wait configure primitive former ocf:heartbeat:Dummy")
         node2.run("systemctl stop corosync")

@@ -11,7 +11,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../web")
 from console_lab import ConsoleTest, run_console_tests  # noqa: E402
 from lab import DUMMY, Lab  # noqa: E402
-import test_systemd  # noqa: E402
+import booted  # noqa: E402
 
 HELPER = "/usr/libexec/muster/muster-logs-excerpt"
 LOGGER = "logger -u /run/systemd/journal/dev-log --size 20000"
@@ -193,10 +193,10 @@ class Cluster(ConsoleTest):
 
 class Units(unittest.TestCase):
     def test_the_messages_of_a_unit_that_exits_at_once(self):
-        machine = test_systemd.Machine()
+        machine = booted.Machine()
         self.addCleanup(machine.end)
         machine.make()
-        test_systemd.Systemd.install_into(machine)
+        booted.install_into(machine)
         machine.write("etc/systemd/system/shop.service", UNIT)
         machine.write("etc/systemd/system/till.service", SLOW_UNIT)
         os.symlink("shop.service", machine.path("etc/systemd/system/alias.service"))

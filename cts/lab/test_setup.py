@@ -14,29 +14,11 @@ import unittest
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
-import test_systemd  # noqa: E402
+from booted import CONF, EXAMPLE, Machine, Network, command_in, install_into  # noqa: E402
 from lab import run_tests  # noqa: E402
 
-CONF = "/etc/corosync/corosync.conf"
-EXAMPLE = """totem {
-\tversion: 2
-\tcluster_name: debian
-}
-nodelist {
-\tnode {
-\t\tname: node1
-\t\tnodeid: 1
-\t\tring0_addr: 127.0.0.1
-\t}
-}
-"""
 SECRETS = "/var/lib/pacemaker/lrm/secrets"
 FAILS = "/run/systemd/system/corosync.service.d/fails.conf"
-
-
-def command_in(text):
-    """What a command says is to be said on the next machine."""
-    return re.search(r"muster cluster join [\d.]+ \S+", text).group()
 
 
 # Takes the place of the agent for a power strip, and asks the one of this test.
@@ -90,47 +72,6 @@ def guide():
             re.findall(r"^\.Bd -literal.*?\n(.*?)^\.Ed", part.group(1), re.M | re.S)]
 
 
-def mask_generators(machine):
-    """systemd's own generators have nothing to do in a container, but cost as much as the rest
-    of each daemon-reload. test_package.py keeps them. An empty file masks a generator."""
-    for name in os.listdir(machine.path("usr/lib/systemd/system-generators")):
-        if name.startswith("systemd-"):
-            machine.write(f"etc/systemd/system-generators/{name}", "")
-
-
-class Network:
-    """What the machines are plugged into: a bridge of its own.
-
-    Without a fixed address, a bridge takes that of a port and changes it when that machine
-    crashes. The others then cannot reach a BMC until their ARP entries expire."""
-
-    def __init__(self):
-        self.process = subprocess.Popen(
-            ["setpriv", "--pdeathsig", "KILL", "--", "unshare", "-n", "sh", "-c",
-             "ip link add ring address 02:00:00:00:00:fe type bridge && ip link set ring up"
-             " && echo && exec cat"],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        self.process.stdout.readline()
-
-    def plug(self, machine, number):
-        subprocess.run(
-            ["nsenter", "-t", str(self.process.pid), "-n", "sh", "-ec",
-             f"ip link add port{number} type veth peer name eth0 netns {machine.init}"
-             f"; ip link set port{number} master ring up"], check=True)
-        machine.run(f"ip address add 192.0.2.{number}/24 dev eth0"
-                    " && ip link set lo up && ip link set eth0 up")
-
-    def run(self, *command, **options):
-        """A command on a machine that is in the network, and in no cluster."""
-        return subprocess.run(["nsenter", "-t", str(self.process.pid), "-n", *command],
-                              check=False, capture_output=True, text=True, timeout=60,
-                              **options)
-
-    def end(self):
-        self.process.kill()
-        self.process.communicate()
-
-
 class Setup(unittest.TestCase):
     def setUp(self):
         self.network = Network()
@@ -138,10 +79,10 @@ class Setup(unittest.TestCase):
 
     def boot(self, name, number):
         """A machine as it is after its packages were installed."""
-        machine = test_systemd.Machine()
+        machine = Machine()
         self.addCleanup(machine.end)
         machine.make()
-        if not test_systemd.Systemd.install_into(machine):
+        if not install_into(machine):
             self.skipTest("musterd is not built")
         machine.write(CONF[1:], EXAMPLE)
         machine.write("etc/hostname", f"{name}\n")

@@ -5,261 +5,20 @@ resources, and musterd as a service of its own unit file."""
 
 import concurrent.futures
 import contextlib
-import glob
 import json
 import os
 import re
 import shutil
-import signal
 import subprocess
 import sys
-import tempfile
-import time
 import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from lab import SKIPPED, pause_since, place, run_tests  # noqa: E402
-from muster_lab.init import HOMES, NodeInit  # noqa: E402
+from booted import BUILD, WAIT_S, Machine, install_into  # noqa: E402
+from lab import SKIPPED, run_tests  # noqa: E402
 
-BUILD = os.path.abspath(os.environ.get("MUSTER_BUILD", "."))
-TREE = os.environ.get("MUSTER_TREE")
 KINDS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../lib/base/log_kind.def")
-BOOT_S = 150
-BOOTS_COUNT = 5
-WAIT_S = 150
-ENVIRONMENT = {"PATH": place.PATH, "HOME": "/root", "USER": "root", "LANG": "C.UTF-8"}
-
-TARGET = """[Unit]
-Requires=basic.target dbus.service
-After=basic.target dbus.service
-AllowIsolate=yes
-"""
-
-UNITS = {
-    "test-good": "[Service]\nRestart=always\nExecStart=/bin/sleep 100000\n",
-    "test-slow": "[Service]\nType=notify\nNotifyAccess=all\nExecStart=/bin/sh "
-                 "-c 'sleep 1; systemd-notify --ready; exec sleep 100000'\n",
-    "test-fails": "[Service]\nType=oneshot\nExecStart=/bin/false\n",
-    "test-lost": "[Service]\nType=exec\nExecStart=/nowhere\nTimeoutStopSec=3600\n",
-    "test-gated": "[Service]\nExecStart=/bin/sleep 100000\n"
-                  "ExecStartPre=/bin/sh -c 'while [ -e /run/hold-start ]; do sleep 0.1; done'\n"
-                  "ExecStop=/bin/sh -c 'while [ -e /run/hold-stop ]; do sleep 0.1; done'\n",
-    "test-after": "[Unit]\nAfter=test-gated.service\n[Service]\nExecStart=/bin/sleep 100000\n",
-    # Longer than the 20 s that other resources get, shorter than systemd's 90 s.
-    "test-lingers": "[Service]\nExecStart=/bin/sleep 100000\n"
-                    "ExecStop=/bin/sh -c 'sleep 22; touch /run/stopped-cleanly'\n",
-}
-
-COROSYNC = """totem {
- version: 2
- cluster_name: unit
- transport: knet
- crypto_cipher: none
- crypto_hash: none
-}
-nodelist {
- node {
-  ring0_addr: 127.0.0.1
-  name: solo
-  nodeid: 1
- }
-}
-quorum {
- provider: corosync_votequorum
-}
-system {
- sched_rr: no
- move_to_root_cgroup: no
- allow_knet_handle_fallback: yes
-}
-logging {
- to_syslog: no
- to_stderr: yes
-}
-"""
-
-
-class Machine:
-    """A container that boots systemd; it ends with us, whatever happens."""
-
-    def __init__(self):
-        self.top = tempfile.mkdtemp(prefix="muster-systemd.", dir="/var/tmp")
-        self.root = f"{self.top}/root"
-        self.process = None
-        self.init = None
-        self.cgroups = []
-        self.messages = tempfile.TemporaryFile()
-
-    def excuse(self):
-        """Why it did not boot, with the last words of systemd-nspawn."""
-        self.messages.seek(0)
-        said = self.messages.read().decode("utf-8", "replace")
-        return f"systemd does not boot in a container here: {said[-300:]}"
-
-    def path(self, name):
-        return f"{self.root}/{name}"
-
-    def mount(self):
-        for name in ("upper", "work", "root"):
-            os.makedirs(f"{self.top}/{name}", exist_ok=True)
-        subprocess.run(
-            ["mount", "-t", "overlay", "overlay", "-o",
-             f"lowerdir=/,upperdir={self.top}/upper,workdir={self.top}/work",
-             self.root], check=True, timeout=WAIT_S)
-
-    def make_from(self, template):
-        """With the files of a machine that is off, but not its identity or its journal."""
-        subprocess.run(["cp", "-a", f"{template.top}/upper", self.top], check=True, timeout=WAIT_S)
-        shutil.rmtree(f"{self.top}/upper/var/log/journal", ignore_errors=True)
-        self.mount()
-        self.write("etc/machine-id", "")
-
-    def hide_host(self):
-        """What users and clusters have left on this machine must not change a result."""
-        upper = f"{self.top}/upper"
-        os.makedirs(f"{upper}/var/lib")
-        for name in HOMES:
-            os.mkdir(f"{upper}/{name}", 0o700 if name == "root" else 0o755)
-            os.setxattr(f"{upper}/{name}", "trusted.overlay.opaque", b"y")
-        for path in filter(os.path.isdir, ("/var/lib/corosync", "/var/lib/pacemaker")):
-            NodeInit.hide_files(path, upper + path)
-
-    def make(self):
-        self.hide_host()
-        self.mount()
-        # The services of this machine are not those of the container.
-        for folder in glob.glob(self.path("etc/systemd/system/*.wants")):
-            shutil.rmtree(folder)
-        for name in ("var/lib/muster", "etc/muster", "usr/local/sbin",
-                     "usr/local/lib/systemd"):
-            shutil.rmtree(self.path(name), ignore_errors=True)
-        self.write("etc/machine-id", "")
-        # Or each installation of a package indexes all manual pages of this machine.
-        with contextlib.suppress(FileNotFoundError):
-            os.unlink(self.path("var/lib/man-db/auto-update"))
-        self.write("etc/systemd/system/test.target", TARGET)
-        for name, text in UNITS.items():
-            self.write(f"etc/systemd/system/{name}.service", text)
-
-    def write(self, name, text):
-        path = self.path(name)
-        os.makedirs(os.path.dirname(path), exist_ok=True)
-        with open(path, "w", encoding="utf-8") as file:
-            file.write(text)
-
-    def boot(self):
-        """Some kernels refuse now and then to move the first process: it is
-        started again when it has ended, but not when it hangs."""
-        for _ in range(BOOTS_COUNT):
-            if self.boot_once():
-                return True
-            if self.process.poll() is None:
-                break
-        return False
-
-    def make_cgroups(self):
-        """In a shared cgroup, one machine's systemd removes the cgroup of a unit that
-        another machine is starting."""
-        with open("/proc/self/cgroup", encoding="utf-8") as file:
-            own = dict(line.strip().split(":", 2)[1:] for line in file)
-        for mount, name in (("", ""), ("/unified", ""), ("/systemd", "name=systemd")):
-            parent = f"/sys/fs/cgroup{mount}{own.get(name, '/')}"
-            if os.access(f"{parent}/cgroup.procs", os.W_OK):
-                self.cgroups.append(f"{parent}/{os.path.basename(self.top)}")
-                os.mkdir(self.cgroups[-1])
-
-    def enter_cgroups(self):
-        for cgroup in self.cgroups:
-            with open(f"{cgroup}/cgroup.procs", "w", encoding="utf-8") as file:
-                file.write("0")
-
-    def remove_cgroups(self):
-        """A cgroup stays busy until its killed processes have exited."""
-        end = time.monotonic() + 5
-        for cgroup in self.cgroups:
-            while os.path.isdir(cgroup) and time.monotonic() < end:
-                try:
-                    for directory, _, _ in os.walk(cgroup, topdown=False):
-                        os.rmdir(directory)
-                except OSError:
-                    time.sleep(0.05)
-        self.cgroups = []
-
-    def boot_once(self):
-        self.remove_cgroups()
-        self.make_cgroups()
-        self.process = subprocess.Popen(
-            ["setpriv", "--pdeathsig", "KILL", "--", "systemd-nspawn",
-             f"--directory={self.root}", "--boot", "--register=no",
-             "--keep-unit", "--private-network", "--kill-signal=SIGKILL",
-             f"--machine={re.sub('[._]', 'x', os.path.basename(self.top))}",
-             "--console=pipe", "--link-journal=no", "systemd.unit=test.target"],
-            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-            stderr=self.messages, preexec_fn=self.enter_cgroups)
-        end = time.monotonic() + BOOT_S
-        while time.monotonic() < end and self.process.poll() is None:
-            self.init = child_of(self.process.pid)
-            if self.init and self.run("systemctl is-active test.target",
-                                      check=False) == "active":
-                return True
-            time.sleep(0.2)
-        return False
-
-    def wants_reboot(self):
-        """With --keep-unit, systemd-nspawn leaves the next boot to its caller."""
-        return self.process.poll() == 133
-
-    def run(self, command, check=True, timeout=WAIT_S):
-        done = subprocess.run(
-            ["nsenter", "-t", str(self.init), "-m", "-u", "-i", "-n", "-p",
-             "--", "sh", "-c", command], capture_output=True, text=True,
-            check=False, timeout=timeout, env=ENVIRONMENT)
-        if check and done.returncode:
-            raise AssertionError(f"{command}: {done.stdout}{done.stderr}")
-        return done.stdout.strip()
-
-    def wait(self, command, text, seconds=WAIT_S):
-        begun = time.monotonic()
-        while time.monotonic() < begun + seconds:
-            try:
-                return self.run(command)
-            except AssertionError:
-                time.sleep(pause_since(begun))
-        raise AssertionError(f"{text}: not within {seconds} s")
-
-    def end(self):
-        # After a crash, the PID can belong to another process.
-        if self.init and self.process.poll() is None:
-            try:
-                os.kill(self.init, signal.SIGKILL)
-            except ProcessLookupError:
-                pass
-        if self.process:
-            self.process.kill()
-            self.process.wait(timeout=WAIT_S)
-        subprocess.run(["umount", "-l", self.root], check=False,
-                       stderr=subprocess.DEVNULL, timeout=WAIT_S)
-        self.remove_cgroups()
-        shutil.rmtree(self.top, ignore_errors=True)
-        self.messages.close()
-
-
-def child_of(pid):
-    """The first process in the container, or None."""
-    try:
-        with open(f"/proc/{pid}/task/{pid}/children", encoding="ascii") as file:
-            children = file.read().split()
-    except OSError:
-        return None
-    for child in children:
-        try:
-            with open(f"/proc/{child}/comm", encoding="ascii") as file:
-                if file.read().strip() == "systemd":
-                    return int(child)
-        except OSError:
-            pass
-    return None
 
 
 class Systemd(unittest.TestCase):
@@ -278,31 +37,13 @@ class Systemd(unittest.TestCase):
         runner = f"{BUILD}/cts/lab/exec_run"
         if os.access(runner, os.X_OK):
             shutil.copy(runner, cls.machine.path("usr/bin/exec_run"))
-        cls.has_daemon = cls.install_into(cls.machine)
+        cls.has_daemon = install_into(cls.machine)
         if not cls.machine.boot():
             cls.excuse = cls.machine.excuse()
 
     def setUp(self):
         if self.excuse:
             self.skipTest(self.excuse)
-
-    @classmethod
-    def install_into(cls, machine):
-        tree = TREE
-        if not tree and os.path.exists(f"{BUILD}/daemon/musterd"):
-            tree = f"{machine.top}/tree"
-            subprocess.run(["make", "-C", BUILD, "install", f"DESTDIR={tree}"],
-                           check=True, capture_output=True, timeout=300)
-        if not tree:
-            return False
-        subprocess.run(["cp", "-a", "--keep-directory-symlink", f"{tree}/.",
-                        machine.root], check=False, stderr=subprocess.PIPE,
-                       timeout=WAIT_S)
-        if not os.path.exists(machine.path("usr/sbin/musterd")):
-            shutil.copytree(tree, machine.root, dirs_exist_ok=True,
-                            symlinks=True)
-        machine.write("etc/corosync/corosync.conf", COROSYNC)
-        return True
 
     def units(self, *steps):
         """What came of the steps, as {"unit op": (end, rc, text)}."""
@@ -638,7 +379,7 @@ class UnitWithSlowStop(unittest.TestCase):
             machine.make()
         except (OSError, subprocess.SubprocessError):
             return
-        if not Systemd.install_into(machine) or not machine.boot():
+        if not install_into(machine) or not machine.boot():
             return
         machine.run("systemctl start musterd", timeout=300)
         machine.wait("muster status --format json | grep -q '\"quorate\": *true'",

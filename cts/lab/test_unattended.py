@@ -12,10 +12,11 @@ import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+import booted  # noqa: E402
 import test_setup  # noqa: E402
 from lab import run_tests  # noqa: E402
 
-CONF = test_setup.CONF
+CONF = booted.CONF
 SECRET = "7c1e9a40b3f85d26e0a47b91c5d3f862"
 REMOTE_SECRET = "muster-remote-join:d78031ab74f39af18a68528532abeba500bed6d5fe4bb37064cfd03dcadb5498"
 OTHER = "echo 05b8e2d7a1c94f63b07e5a28d1f4c693 |"
@@ -36,12 +37,12 @@ class Machines(unittest.TestCase):
     def setUp(self):
         self.pool = concurrent.futures.ThreadPoolExecutor(8)
         self.addCleanup(self.pool.shutdown)
-        self.network = test_setup.Network()
+        self.network = booted.Network()
         self.addCleanup(self.network.end)
 
     def boot(self, name, number):
         machine = test_setup.Setup.boot(self, name, number)
-        test_setup.mask_generators(machine)
+        booted.mask_generators(machine)
         machine.run(f"umask 077; echo {SECRET} >/root/secret; rm -f /etc/pacemaker/authkey")
         return machine
 
@@ -82,7 +83,7 @@ class Unattended(Machines):
         self.refused(alpha, f"echo password | {piped}", "too short")
         self.refused(alpha, f"{line} --timeout 1", "1 missing, first 192.0.2.2")
         self.good(alpha, f"{line} --dry-run", True)
-        self.assertEqual(alpha.run(f"cat {CONF}"), test_setup.EXAMPLE.strip())
+        self.assertEqual(alpha.run(f"cat {CONF}"), booted.EXAMPLE.strip())
 
         far.write("etc/systemd/system/pacemaker_remote.service", "[Service]\nExecStart=sleep 600\n")
         far.run("systemctl daemon-reload; systemctl start pacemaker_remote")

@@ -15,10 +15,9 @@ import unittest
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
+import booted  # noqa: E402
+import booted_site  # noqa: E402
 import guide  # noqa: E402
-import test_guides  # noqa: E402
-import test_setup  # noqa: E402
-import test_systemd  # noqa: E402
 from lab import SKIPPED, run_tests  # noqa: E402
 
 DATABASE, SITE = "192.0.2.11", "192.0.2.10"
@@ -34,16 +33,16 @@ def recipe(path):
                 if step.command and not step.command.startswith("apt install")]
 
 
-class Site(test_guides.Guides):
+class Site(booted_site.Site):
     @classmethod
     def setUpClass(cls):
         cls.packages = []
-        cls.template = test_systemd.Machine()
+        cls.template = booted.Machine()
         cls.addClassCleanup(cls.template.end)
         cls.bare_make(cls.template)
-        if not test_systemd.Systemd.install_into(cls.template):
+        if not booted.install_into(cls.template):
             raise unittest.SkipTest("musterd is not built")
-        cls.template.write(test_setup.CONF[1:], test_setup.EXAMPLE)
+        cls.template.write(booted.CONF[1:], booted.EXAMPLE)
 
     def setUp(self):
         super().setUp()

@@ -16,8 +16,8 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 TOP = Path(__file__).resolve().parents[2]
 sys.path.insert(0, f"{TOP}/cts/lab")
-import test_guides
-import test_package
+import booted
+import booted_site
 from lab import run_tests
 from muster_lab import watchdog
 
@@ -58,10 +58,10 @@ SELF_FENCING = """- hosts: all
 """
 
 
-class Playbook(test_guides.Guides):
+class Playbook(booted_site.Site):
     @classmethod
     def setUpClass(cls):
-        cls.packages = [path for path in test_package.packages_get(cls) if "-dbgsym_" not in path]
+        cls.packages = [path for path in booted.packages_get(cls) if "-dbgsym_" not in path]
 
     def setUp(self):
         super().setUp()

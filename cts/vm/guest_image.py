@@ -18,7 +18,7 @@ from typing import Iterator, Sequence
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "lab"))
-import test_systemd
+import booted
 
 WAIT_S = 600
 BOOT_MODULES = "virtio_pci 9pnet_virtio 9p overlay virtio_blk virtio_net crc32c_generic ext4".split()
@@ -67,7 +67,7 @@ class Image:
     def __init__(self, directory: Path) -> None:
         self.directory = directory
         self.unpacked = directory / "unpacked"
-        self.files = test_systemd.Machine()
+        self.files = booted.Machine()
 
     def unpack(self, packages: Sequence[str]) -> None:
         """Unpacks the kernel, 'packages', and the dependencies that this machine lacks."""

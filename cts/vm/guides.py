@@ -18,8 +18,8 @@ import sys
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, f"{HERE}/../lab"]
+import booted
 import guide
-import test_package
 from bmc import Bmc
 from guest_image import WAIT_S, Image, prepare
 from guests import boot
@@ -48,7 +48,7 @@ class Guides(guide.Runner):
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.packages = test_package.packages_get(cls)
+        cls.packages = booted.packages_get(cls)
 
     def install(self, image: Image) -> None:
         for package in self.packages:

@@ -26,7 +26,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, f"{HERE}/../lab"]
-import test_systemd
+import booted
 from guest_image import WAIT_S, Image, prepare, run_on_host
 from guests import Guest, boot
 
@@ -132,7 +132,7 @@ def corosync_conf(count: int, totem: str = "") -> str:
 
 def install(image: Image) -> None:
     files = image.files
-    test_systemd.Systemd.install_into(files)
+    booted.install_into(files)
     run_on_host("sh", "-c", 'tar -C "$1" --exclude=usr/lib/modules -c usr etc |'
                 ' tar -C "$2" --keep-directory-symlink -x', "sh", image.unpacked, files.root)
     for path, text in {"etc/systemd/system/test-devices.service": DEVICES,
