@@ -30,10 +30,10 @@ class Revisions(LabTest):
                                     node=node))["revisions"]
 
     def same_everywhere(self):
-        logs = [self.log(node) for node in self.lab.nodes]
-        self.assertEqual(logs[0], logs[1])
-        self.assertEqual(logs[0], logs[2])
-        return logs[0]
+        """The revisions, once every node has applied the last change."""
+        self.lab.wait(lambda: self.log("node1") == self.log("node2") == self.log("node3"),
+                      "all nodes have the same revisions")
+        return self.log()
 
     def mark(self, value):
         """What an agent does."""
@@ -148,9 +148,23 @@ class Revisions(LabTest):
         self.assertEqual(self.configuration(), before.replace("stale", "worse"))
         revision = self.log()[0]["revision"]
         self.lab.run("node2", *rack)
-        self.assertEqual(self.tool("rollback", "-1", "--yes").returncode, 1)
+        self.same_everywhere()
         self.good("rollback", revision, "--yes")
         self.assertEqual(self.configuration(), before.replace("stale", "worse"))
+
+    def test_rollback_keeps_the_change_of_a_script_on_another_node(self):
+        self.good("configure", "property", "batch-limit=7")
+        self.lab.run("node2", f"{PCMK}/crm_attribute", "-n", "rack", "-v", "7")
+        self.same_everywhere()
+        self.assertIn("keeps a later change", self.done("rollback", "-1", "--yes").stderr)
+        before = self.configuration()
+        self.assertIn("rack=7", before)
+        self.assertNotIn("batch-limit", before)
+        self.lab.run("node1", f"{PCMK}/crm_attribute", "-n", "db_REPL_INFO", "-v", "7")
+        self.same_everywhere()
+        self.assertIn("might be yours", self.tool("rollback", "-1", "--yes", node="node2").stderr)
+        self.good("rollback", "-1", "--yes")
+        self.assertEqual(self.configuration(), before)
 
     def test_a_load_obeys_its_file_except_for_data_records(self):
         self.replicate()
@@ -163,8 +177,8 @@ class Revisions(LabTest):
         self.assertRegex(self.configuration(), "(?s)Stopped.*north")
         self.good("configure", "load", "update", "-", text=text)
         self.assertRegex(self.configuration(), "(?s)Started.*south")
-        done = self.tool("--force", "configure", "load", "update", "-", text="node node2 attributes copy=good")
-        self.assertEqual(done.returncode, 1)
+        done = self.done("--force", "configure", "load", "update", "-", text="node node2 attributes copy=good")
+        self.assertIn("is not changed", done.stderr)
         self.good("resource", "ban", "a", "node3")
         self.good("--force", "configure", "load", "replace", "/tmp/old.xml")
         self.assertEqual(self.configuration(), before)
@@ -185,12 +199,14 @@ class Revisions(LabTest):
         self.assertNotRegex(self.configuration(), "(standby|maintenance)=(on|true)|rule")
         self.assertIn("room=7", self.configuration())
 
-    def test_rollback_warns_about_the_change_of_another_user(self):
+    def test_rollback_undoes_the_change_of_another_user_only_at_the_prompt(self):
         before = self.configuration()
         self.lab.shell("node1", "groupadd -f muster; useradd -G muster bob; "
                        "runuser -u bob -- muster configure property batch-limit=7 -m tuning")
-        self.assertRegex(self.tool("rollback", "-1").stderr, "(?s)another user.*bob@node1.*tuning.*confirmation")
-        self.assertIn("bob@node1", self.done("rollback", "-1", "--yes").stderr)
+        for option in "--yes", "--force":
+            self.assertRegex(self.tool("rollback", "-1", option).stderr, "(?s)another user.*bob@node1.*tuning")
+            self.assertIn("batch-limit=7", self.configuration())
+        self.assertIn("bob@node1", self.lab.shell("node1", "echo y | script -qec 'muster rollback -1' /dev/null"))
         self.assertEqual(self.configuration(), before)
         self.assertNotIn("another user", self.done("rollback", "-1", "--yes").stderr)
 
@@ -289,6 +305,7 @@ class Revisions(LabTest):
         revision = self.log()[0]["revision"]
         self.good("configure", "delete", "b", "--force")
         self.good("configure", "property", "batch-limit=7")
+        self.settle()
         done = self.tool("rollback", revision)
         self.assertEqual(done.returncode, 1)
         self.assertIn("+ primitive b", done.stdout)
@@ -381,6 +398,7 @@ class Revisions(LabTest):
         revision = self.log()[0]["revision"]
         self.good("resource", "meta", "a", "set", "priority", "9", "-m",
                   "meanwhile", node="node3")
+        self.same_everywhere()
         text = self.good("configure", "show")
         done = self.tool("apply", "-", "--if-revision", revision, text=text)
         self.assertEqual(done.returncode, 5)

@@ -357,7 +357,7 @@ static const struct {
     {"location home dbs 10: n1", MU_SOURCE_EXTERNAL, false},
     {"location ping dbs rule $role=Master -inf: not_defined pingd", MU_SOURCE_BACKUP, false},
     {"node n2 attributes rack=1", MU_SOURCE_BACKUP, false},
-    {"node n2 attributes dbus=rsync", MU_SOURCE_EXTERNAL, false},
+    {"property dbus=rsync", MU_SOURCE_EXTERNAL, false},
     {"property build-number=7", MU_SOURCE_EXTERNAL, false},
     {"node n2 attributes standby=on", MU_SOURCE_COMMAND, false},
     {FENCE("mine", "n1"), MU_SOURCE_FILE, false},
@@ -424,17 +424,65 @@ START_TEST(a_saved_file_does_not_declare_a_stale_copy_good)
 }
 END_TEST
 
-START_TEST(a_written_file_cannot_change_a_data_record_unnoticed)
+START_TEST(a_saved_file_keeps_the_attribute_of_an_unrecognized_hook)
+{
+    const char *saved;
+
+    (void)change(_i % 2 ? MU_SOURCE_FILE : MU_SOURCE_EXTERNAL, "node n2 attributes copy=good");
+    saved = print(MU_CRM_BRIEF);
+    (void)change(MU_SOURCE_EXTERNAL, "node n2 attributes copy=behind");
+    options.mode = _i < 2 ? MU_PRESERVE_UPDATE : MU_PRESERVE_REPLACE;
+    options.scope = _i < 4 ? MU_PRESERVE_DECLARATIONS : MU_PRESERVE_OVERRIDES;
+    ck_assert(is_only(apply(saved), MU_PRESERVE_KEPT_AGENT));
+    ck_assert(is_only(apply(CLUSTER), MU_PRESERVE_KEPT_AGENT));
+    ck_assert(has("copy=behind"));
+    ck_assert(is_only(apply_as(saved, MU_PRESERVE_WRITTEN), MU_PRESERVE_OBEYED));
+    ck_assert(has("copy=good"));
+}
+END_TEST
+
+static const struct {
+    const char *text;
+    enum mu_change_source source;
+    enum mu_preserve_author author;
+} authors[] = {
+    {"property db_REPL_INFO=n1", MU_SOURCE_AGENT, MU_PRESERVE_BY_AGENT},
+    {"property db_REPL_INFO=n1", MU_SOURCE_EXTERNAL, MU_PRESERVE_BY_SCRIPT_OR_HOOK},
+    {"property hana_a_site_srHook_B=SFAIL", MU_SOURCE_EXTERNAL, MU_PRESERVE_BY_AGENT},
+    {FENCE("drbd-fence-by-handler-r0-dbs", "n1"), MU_SOURCE_EXTERNAL, MU_PRESERVE_BY_AGENT},
+};
+
+START_TEST(a_script_is_told_from_the_agent_whose_name_it_uses)
+{
+    struct mu_doc *before = mu_doc_copy(current);
+    struct mu_doc *after;
+
+    (void)change(authors[_i].source, authors[_i].text);
+    ck_assert_int_eq(mu_preserve_classify_author(&arena, before, current, current, &writers),
+                     authors[_i].author);
+    after = mu_doc_copy(current);
+    (void)change(MU_SOURCE_AGENT, "property db_REPL_INFO=n2");
+    ck_assert_int_eq(mu_preserve_classify_author(&arena, before, after, current, &writers),
+                     authors[_i].author);
+    ck_assert_int_eq(mu_preserve_classify_author(&arena, after, current, current, &writers),
+                     MU_PRESERVE_BY_AGENT);
+    mu_doc_free(after);
+    mu_doc_free(before);
+}
+END_TEST
+
+START_TEST(a_written_file_keeps_a_data_record)
 {
     options.mode = MU_PRESERVE_UPDATE;
     (void)change(MU_SOURCE_AGENT, "property holder=n1");
     ck_assert(is_only(apply(CLUSTER "property holder=n2"), MU_PRESERVE_KEPT_AGENT));
-    ck_assert(
-        is_only(apply_as(CLUSTER "property holder=n2", MU_PRESERVE_WRITTEN), MU_PRESERVE_CONFLICT));
+    ck_assert(is_only(apply_as(CLUSTER "property holder=n2", MU_PRESERVE_WRITTEN),
+                      MU_PRESERVE_KEPT_AGENT));
     ck_assert(has("holder=n1"));
     (void)change(MU_SOURCE_EXTERNAL, "property holder=n3");
-    ck_assert(
-        is_only(apply_as(CLUSTER "property holder=n2", MU_PRESERVE_WRITTEN), MU_PRESERVE_UNKNOWN));
+    ck_assert(is_only(apply_as(CLUSTER "property holder=n2", MU_PRESERVE_WRITTEN),
+                      MU_PRESERVE_KEPT_AGENT));
+    ck_assert(has("holder=n3"));
 }
 END_TEST
 
@@ -444,7 +492,7 @@ START_TEST(a_script_counts_as_an_agent_beside_release_0_4)
 
     (void)mu_writers_record(&writers, mu_cib_entry_list(&arena, current),
                             mu_cib_entry_list(&arena, after), MU_SOURCE_EXTERNAL, _i);
-    ck_assert_int_eq(mu_preserve_classify_author(&arena, current, after, &writers),
+    ck_assert_int_eq(mu_preserve_classify_author(&arena, current, after, after, &writers),
                      _i ? MU_PRESERVE_BY_SCRIPT : MU_PRESERVE_BY_AGENT);
     mu_doc_free(after);
 }
@@ -477,8 +525,11 @@ main(void)
     tcase_add_loop_test(cases, a_load_stores_what_it_names, 0, 2);
     tcase_add_test(cases, apply_keeps_the_value_of_a_script_in_any_cluster);
     tcase_add_loop_test(cases, a_saved_file_does_not_declare_a_stale_copy_good, 0, 2);
-    tcase_add_test(cases, a_written_file_cannot_change_a_data_record_unnoticed);
+    tcase_add_test(cases, a_written_file_keeps_a_data_record);
     tcase_add_loop_test(cases, a_script_counts_as_an_agent_beside_release_0_4, 0, 2);
+    tcase_add_loop_test(cases, a_saved_file_keeps_the_attribute_of_an_unrecognized_hook, 0, 6);
+    tcase_add_loop_test(cases, a_script_is_told_from_the_agent_whose_name_it_uses, 0,
+                        COUNT(authors));
     suite_add_tcase(suite, cases);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

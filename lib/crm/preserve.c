@@ -297,9 +297,22 @@ should_keep_unknown_writer_entry(struct merge *merge, const struct versions *one
     return merge->input->keeps_unknown;
 }
 
+/* Returns true if a saved file might put back what an unrecognized hook has since changed. */
+static bool
+may_revert_hook(const struct merge *merge, const struct versions *one,
+                const struct mu_writers_row *row)
+{
+    if (!merge->has_promotable || !may_affect_promotion(merge, one->entry)) {
+        return false;
+    }
+    /* If the entry has never had another value, the file has been edited. */
+    return one->proposed ? row->was_off : mu_doc_is(one->entry->holder, "node");
+}
+
 /* Returns true if the command changes the value of a script that is no data record. */
 static bool
-overrules_script(const struct merge *merge, const struct versions *one)
+overrules_script(const struct merge *merge, const struct versions *one,
+                 const struct mu_writers_row *row)
 {
     const bool may_be_hook = may_affect_promotion(merge, one->entry);
 
@@ -307,9 +320,10 @@ overrules_script(const struct merge *merge, const struct versions *one)
     case MU_PRESERVE_APPLY:
         return false;
     case MU_PRESERVE_UPDATE:
-        return one->proposed;
+        return one->proposed && !may_revert_hook(merge, one, row);
     case MU_PRESERVE_REPLACE:
-        return one->proposed || !may_be_hook || merge->scope >= MU_PRESERVE_OVERRIDES;
+        return (one->proposed || !may_be_hook || merge->scope >= MU_PRESERVE_OVERRIDES) &&
+               !may_revert_hook(merge, one, row);
     case MU_PRESERVE_ROLLBACK:
         return !may_be_hook;
     case MU_PRESERVE_EDIT:
@@ -319,23 +333,20 @@ overrules_script(const struct merge *merge, const struct versions *one)
 }
 
 /* Decides about the value of an agent or a script. A saved file contains such values by accident,
- * but a written file requests them, so its load must store them or fail. */
+ * but a written file requests them. No file changes a data record. */
 static bool
 should_keep_program_value(struct merge *merge, const struct versions *one,
                           const struct mu_writers_row *row)
 {
-    const bool is_data = is_data_record(merge, one, row);
     const bool is_requested = is_named_by_load(merge, one) && !merge->input->keeps_unknown &&
                               merge->input->origin == MU_PRESERVE_WRITTEN;
+    const bool is_script = row->writer != MU_WRITER_AGENT;
 
-    if (row->writer != MU_WRITER_AGENT &&
-        (is_requested || (!is_data && overrules_script(merge, one)))) {
-        return should_keep_unknown_writer_entry(merge, one, row, false);
+    if (!is_data_record(merge, one, row) &&
+        (is_requested || (is_script && overrules_script(merge, one, row)))) {
+        return is_script && should_keep_unknown_writer_entry(merge, one, row, false);
     }
-    if (is_requested && !is_data) {
-        return false;
-    }
-    finding_add(merge, is_requested ? MU_PRESERVE_CONFLICT : MU_PRESERVE_KEPT_AGENT, one);
+    finding_add(merge, MU_PRESERVE_KEPT_AGENT, one);
     return true;
 }
 
@@ -518,12 +529,28 @@ mu_preserve_rollback_scope(size_t declarations, size_t overrides)
                                                             : MU_PRESERVE_OVERRIDES;
 }
 
+/* DRBD's constraint and SAP HANA's srHook attributes are written outside any operation. */
+static bool
+is_by_well_known_hook(const struct mu_cib_entry *entry)
+{
+    return mu_cib_entry_has_agent_name(entry) &&
+           (!mu_doc_is(entry->element, "nvpair") || strstr(entry->name, "_srHook"));
+}
+
 static enum mu_preserve_author
 entry_classify_author(const mu_data_record_clones *clones, const struct mu_cib_entry *entry,
-                      const struct mu_writers_row *row)
+                      const struct mu_writers_row *row, bool is_current)
 {
-    if (entry->kind != MU_CIB_ENTRY_RECORD || mu_cib_entry_has_agent_name(entry) ||
-        row->writer == MU_WRITER_AGENT || (row->writer == MU_WRITER_UNKNOWN && row->was_by_agent)) {
+    if (entry->kind != MU_CIB_ENTRY_RECORD || is_by_well_known_hook(entry)) {
+        return MU_PRESERVE_BY_AGENT;
+    }
+    if (row->writer == MU_WRITER_AGENT) {
+        /* An agent soon overwrites what a script has written under its name. */
+        return row->was_declared && !is_current ? MU_PRESERVE_BY_SCRIPT_OR_HOOK
+                                                : MU_PRESERVE_BY_AGENT;
+    }
+    if (row->writer == MU_WRITER_UNKNOWN &&
+        (row->was_by_agent || mu_cib_entry_has_agent_name(entry))) {
         return MU_PRESERVE_BY_AGENT;
     }
     return mu_data_record_matches(clones, entry, row) ? MU_PRESERVE_BY_SCRIPT_OR_HOOK
@@ -532,8 +559,10 @@ entry_classify_author(const mu_data_record_clones *clones, const struct mu_cib_e
 
 enum mu_preserve_author
 mu_preserve_classify_author(struct mu_arena *arena, const struct mu_doc *before,
-                            const struct mu_doc *after, const struct mu_writers *writers)
+                            const struct mu_doc *after, const struct mu_doc *current,
+                            const struct mu_writers *writers)
 {
+    const struct mu_cib_entries *now = mu_cib_entry_list(arena, current);
     const struct mu_cib_entries *sides[] = {mu_cib_entry_list(arena, before),
                                             mu_cib_entry_list(arena, after)};
     const struct mu_writers_row unknown = {.writer = MU_WRITER_UNKNOWN};
@@ -547,7 +576,9 @@ mu_preserve_classify_author(struct mu_arena *arena, const struct mu_doc *before,
             const struct mu_cib_entry *entry = sides[side]->list.items[i];
             const uint32_t position = mu_map_find(&rows, entry->key);
             const enum mu_preserve_author one = entry_classify_author(
-                &clones, entry, position > 0 ? &writers->rows[position - 1] : &unknown);
+                &clones, entry, position > 0 ? &writers->rows[position - 1] : &unknown,
+                mu_cib_entry_is_equal(mu_cib_entry_find(sides[1], entry->key),
+                                      mu_cib_entry_find(now, entry->key)));
 
             if (one > author &&
                 !mu_cib_entry_is_equal(entry, mu_cib_entry_find(sides[1 - side], entry->key))) {

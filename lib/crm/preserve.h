@@ -44,7 +44,7 @@ struct mu_preserve {
     enum mu_preserve_scope scope;
     enum mu_preserve_origin origin;
     enum mu_preserve_mode mode;
-    bool keeps_unknown; /* Preserve the entries that would be unknown, imported or in conflict. */
+    bool keeps_unknown; /* Preserve the entries that would be unknown or imported. */
 };
 
 enum mu_preserve_outcome {
@@ -57,7 +57,6 @@ enum mu_preserve_outcome {
     MU_PRESERVE_ORPHANED,      /* A maintenance or an agent's value no longer covers a resource. */
     MU_PRESERVE_ENDED,         /* A stop, move or ban ends with its group; the members stay. */
     MU_PRESERVE_OBEYED,        /* A value changes that an unrecognized hook might have written. */
-    MU_PRESERVE_CONFLICT,      /* A written file names another value for an agent's data record. */
 };
 
 struct mu_preserve_finding {
@@ -82,10 +81,11 @@ enum mu_preserve_author {
     MU_PRESERVE_BY_SCRIPT_OR_HOOK, /* It changed a data record outside an operation. */
 };
 
-/* Returns who changed 'before' into 'after', according to the current 'writers'. */
+/* Returns who changed 'before' into 'after', according to the 'writers' of 'current'. */
 enum mu_preserve_author mu_preserve_classify_author(struct mu_arena *arena,
                                                     const struct mu_doc *before,
                                                     const struct mu_doc *after,
+                                                    const struct mu_doc *current,
                                                     const struct mu_writers *writers);
 
 /* Changes 'preserve->proposed', and returns what the operator should know, on 'arena'. */

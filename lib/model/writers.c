@@ -105,8 +105,7 @@ entry_classify_writer(const struct change *change, const struct mu_cib_entry *en
         return change->source == MU_SOURCE_ROLLBACK ? former : MU_WRITER_OVERRIDE;
     }
     if (change->writer == MU_WRITER_AGENT) {
-        const bool is_script = change->separates_scripts && change->source != MU_SOURCE_AGENT &&
-                               !mu_cib_entry_has_agent_name(entry);
+        const bool is_script = change->separates_scripts && change->source != MU_SOURCE_AGENT;
 
         return is_script ? MU_WRITER_OVERRIDE : MU_WRITER_AGENT;
     }
@@ -184,6 +183,10 @@ mu_writers_record(struct mu_writers *writers, const struct mu_cib_entries *befor
         }
         row.was_declared |= position == 0 && one->before && one->before->is_active;
         row.was_by_agent |= separates_scripts && row.writer == MU_WRITER_AGENT;
+        if (separates_scripts && one->entry->kind == MU_CIB_ENTRY_RECORD) {
+            row.was_off |= one->before || position > 0;
+            row.was_declared = row.writer == MU_WRITER_OVERRIDE;
+        }
         row.writer = entry_classify_writer(&change, one->entry, row.writer);
         row.is_deleted = !one->after;
         row_record_override_state(&row, one->before);

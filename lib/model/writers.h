@@ -19,7 +19,7 @@ enum mu_writer_kind {
     MU_WRITER_UNKNOWN,
     MU_WRITER_OPERATOR, /* A declaration. */
     MU_WRITER_OVERRIDE, /* A temporary override or its end; or an entry that a script set. */
-    MU_WRITER_AGENT,    /* An agent or a well-known hook; of a revision, also a script. */
+    MU_WRITER_AGENT,    /* An agent; of a revision, also a script. */
     MU_WRITER_CLUSTER,  /* musterd; only of a revision. */
 };
 
@@ -43,8 +43,8 @@ struct mu_writers_row {
         bool was_on;       /* For an override: it has been on, so a saved file can have it on. */
         bool was_by_agent; /* For any other kind of entry: an agent wrote an earlier value. */
     };
-    bool was_off;      /* The override has had a value that turns it off. */
-    bool was_declared; /* A file had turned the override on before a command changed it. */
+    bool was_off;      /* An override has been off; a record has had another value. */
+    bool was_declared; /* A file had turned an override on; a script wrote the previous record. */
 };
 
 struct mu_writers {

@@ -42,7 +42,6 @@ finding_print(const struct mu_tool *tool, const struct mu_preserve_finding *one)
 
     switch (one->outcome) {
     case MU_PRESERVE_KEPT_AGENT:
-    case MU_PRESERVE_CONFLICT:
         mu_tool_warn(tool,
                      "%s is not changed (now: %s; requested: %s), because an agent or a script "
                      "maintains it; to change it, see WRITERS in muster-configure(8)",
@@ -182,16 +181,6 @@ others_values_preserve(struct mu_cib_edit *edit, struct mu_preserve *preserve, b
     findings = mu_preserve_merge_into_proposal(&tool->arena, preserve);
     refusal =
         findings_print(edit, &findings, preserve->base || preserve->scope == MU_PRESERVE_EDITED);
-    for (size_t i = 0; i < findings.count; i++) {
-        if (findings.items[i].outcome == MU_PRESERVE_CONFLICT) {
-            return mu_diagnostic_refuse(
-                tool,
-                "cannot load the file: it changes a value in which an agent records the state of "
-                "a replica; nothing was changed; use --keep-unknown to load the rest, or check "
-                "that all replicas are in sync and use --replace-all",
-                false);
-        }
-    }
     return refusal && !is_forced ? mu_diagnostic_refuse(tool, refusal, true) : MU_TOOL_OK;
 }
 

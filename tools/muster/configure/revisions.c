@@ -9,6 +9,7 @@
 #include "replica/revision.h"
 #include "show/writers.h"
 #include "tools/common/cli/arguments.h"
+#include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/table.h"
@@ -25,12 +26,15 @@ struct told {
     const char *name;
     struct mu_span xml; /* A whole <cib>. */
     bool is_relative;   /* It was specified as "-N". */
+    bool is_last;       /* It was specified as "-1". */
 };
 
 /* The changes by operators and their scripts that a rollback undoes. */
 struct undone {
     const char *newest; /* The revision of the last one; null if there is none. */
     MU_VEC(const char *) foreign; /* For "-N": the titles of those by other users. */
+    MU_VEC(const char *) skipped; /* For "-N": the titles of later ones by this user's scripts. */
+    const char *doubt; /* For "-1": why it might not be the caller's last change; or null. */
     enum mu_preserve_scope scope;
     enum mu_preserve_mode mode;
 };
@@ -39,8 +43,9 @@ struct undone {
 enum counting {
     SKIPPED,      /* An agent, the cluster, or a script of another user made it. */
     COUNTED,      /* An operator made it, or a script of this user on this node. */
-    ELSEWHERE,    /* A script of this user made it on another node, or away from this terminal. */
-    PERHAPS_HOOK, /* This user changed a data record on this node, as a hook would. */
+    ELSEWHERE,    /* A script of this user made it on an unrelated node. */
+    PERHAPS_JOB,  /* The caller made it, or a background job of the same user. */
+    PERHAPS_HOOK, /* The caller changed a data record, or a hook on this node did. */
 };
 
 static enum mu_writer_kind
@@ -142,18 +147,36 @@ author_find(struct mu_tool *tool, const json_t *previous, const json_t *revision
     struct mu_writers writers = mu_show_writers_read(table, &tool->arena);
     struct told from = {0};
     struct told to = {0};
+    struct told now = {0};
     int code = fetch(tool, mu_field_text(previous, "revision"), &from);
 
     code = code ? code : fetch(tool, mu_field_text(revision, "revision"), &to);
+    code = code ? code : fetch(tool, "current", &now);
     if (!code) {
         MU_XML_AUTO struct mu_doc *before = mu_xml_parse(from.xml);
         MU_XML_AUTO struct mu_doc *after = mu_xml_parse(to.xml);
+        MU_XML_AUTO struct mu_doc *current = mu_xml_parse(now.xml);
 
-        *ret_author = mu_preserve_classify_author(&tool->arena, before, after, &writers);
+        *ret_author = mu_preserve_classify_author(&tool->arena, before, after, current, &writers);
     }
+    json_decref(now.json);
     json_decref(from.json);
     json_decref(to.json);
     return code;
+}
+
+/* Returns true if an operator made the last change before the one at 'at' on the same node. */
+static bool
+follows_operator_on_node(const json_t *revisions, size_t at)
+{
+    const char *node = mu_field_text(json_array_get(revisions, at), "node");
+
+    while (++at < json_array_size(revisions)) {
+        if (mu_writers_is_operator(writer_of(json_array_get(revisions, at)))) {
+            return mu_field_text_equals(json_array_get(revisions, at), "node", node);
+        }
+    }
+    return false;
 }
 
 /* The log keeps the revisions of scripts with those of agents, so only their content differs. */
@@ -181,19 +204,20 @@ counting_find(struct mu_tool *tool, const json_t *revisions, size_t at, enum cou
         return code;
     }
     is_local = mu_field_text_equals(revision, "node", mu_field_text(nodes, "local"));
-    if (author == MU_PRESERVE_BY_SCRIPT) {
-        /* The script had no terminal, so beside a caller with one it can be a cron job. */
-        *ret_counting = is_local && !isatty(STDIN_FILENO) ? COUNTED : ELSEWHERE;
+    if (author == MU_PRESERVE_BY_SCRIPT_OR_HOOK) {
+        *ret_counting = is_local ? PERHAPS_HOOK : SKIPPED;
     } else if (is_local) {
-        *ret_counting = PERHAPS_HOOK;
+        /* The script had no terminal, so beside a caller with one it can be a cron job. */
+        *ret_counting = isatty(STDIN_FILENO) ? PERHAPS_JOB : COUNTED;
+    } else {
+        *ret_counting = follows_operator_on_node(revisions, at) ? PERHAPS_JOB : ELSEWHERE;
     }
     return MU_TOOL_OK;
 }
 
-/* As fetch(), but "-N" also counts the caller's scripts. If 'must_be_certain', a revision that
- * might be the caller's is an error; otherwise it is skipped. */
+/* As fetch(), but "-N" also counts the caller's scripts. */
 static int
-fetch_argument(struct mu_tool *tool, const char *name, bool must_be_certain, struct told *ret_told)
+fetch_argument(struct mu_tool *tool, const char *name, struct told *ret_told)
 {
     json_auto_t *answer = NULL;
     const json_t *revisions;
@@ -201,21 +225,15 @@ fetch_argument(struct mu_tool *tool, const char *name, bool must_be_certain, str
     int code;
 
     ret_told->is_relative = mu_text_parse_int64(name, &steps) == 0 && steps < 0;
+    ret_told->is_last = steps == -1;
     code = ret_told->is_relative ? mu_client_get(tool, "revisions", &answer) : MU_TOOL_OK;
     revisions = json_object_get(answer, "revisions");
     for (size_t i = 0; !code && steps < 0 && i + 1 < json_array_size(revisions); i++) {
-        json_t *one = json_array_get(revisions, i);
         enum counting counting;
 
         code = counting_find(tool, revisions, i, &counting);
         if (counting == COUNTED && ++steps == 0) {
             name = mu_field_text(json_array_get(revisions, i + 1), "revision");
-        } else if (must_be_certain && (counting == ELSEWHERE || counting == PERHAPS_HOOK)) {
-            code = mu_tool_fail(
-                tool,
-                "cannot roll back to \"%s\": a script or a hook made a change that might be "
-                "yours (%s); nothing was changed; specify a revision from \"muster revisions\"",
-                name, title(tool, &(struct told){.json = one, .name = mu_field_text(one, "revision")}));
         }
     }
     return code ? code : fetch(tool, name, ret_told);
@@ -254,9 +272,9 @@ mu_muster_revisions_diff(struct mu_tool *tool, int argc, char **argv)
     struct told to = {0};
     int code;
 
-    code = fetch_argument(tool, argv[0], false, &from);
+    code = fetch_argument(tool, argv[0], &from);
     if (!code) {
-        code = fetch_argument(tool, argc > 1 ? argv[1] : "current", false, &to);
+        code = fetch_argument(tool, argc > 1 ? argv[1] : "current", &to);
     }
     if (!code && argc == 1 && is_from_conflict(from.json)) {
         /* It was never in force, so there is no change since then to show. */
@@ -302,6 +320,38 @@ restore(struct mu_cib_edit *edit, const struct told *told)
     return MU_TOOL_OK;
 }
 
+/* A user who has changed nothing can only mean the change of someone else. */
+static bool
+has_change_by(const json_t *revisions, const char *user)
+{
+    mu_field_foreach_in(one, revisions) {
+        if (writer_of(one) != MU_WRITER_CLUSTER && mu_field_text_equals(one, "by", user)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Notes what the caller of "-N" might not expect about a revision after the target. */
+static void
+undone_note(struct mu_tool *tool, json_t *revision, enum counting counting, const char *user,
+            struct undone *undone)
+{
+    const char *text =
+        title(tool, &(struct told){.json = revision, .name = mu_field_text(revision, "revision")});
+
+    if (counting == COUNTED && !mu_field_text_equals(revision, "by", user)) {
+        *mu_vec_add(&tool->arena, &undone->foreign) = text;
+        undone->doubt = mu_text_make(&tool->arena, "another user made the last change (%s)", text);
+    } else if (counting != COUNTED && counting != SKIPPED && !undone->newest) {
+        *mu_vec_add(&tool->arena, &undone->skipped) = text;
+        if (counting != ELSEWHERE) {
+            undone->doubt = mu_text_make(
+                &tool->arena, "a script or a hook made a change that might be yours (%s)", text);
+        }
+    }
+}
+
 static int
 undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_undone)
 {
@@ -309,6 +359,8 @@ undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_
     json_auto_t *hello = NULL;
     size_t overrides = 0;
     size_t count = 0;
+    bool has_own_script = false;
+    bool has_other_program = false;
     int code = mu_client_get(tool, "revisions", &answer);
     const json_t *revisions = json_object_get(answer, "revisions");
 
@@ -317,6 +369,7 @@ undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_
     for (size_t i = 0; !code && i < json_array_size(revisions); i++) {
         json_t *one = json_array_get(revisions, i);
         const char *name = mu_field_text(one, "revision");
+        const bool is_program = writer_of(one) == MU_WRITER_AGENT;
         enum counting counting = SKIPPED;
 
         if (mu_text_natural_cmp(name, target->name) <= 0) {
@@ -324,19 +377,25 @@ undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_
         }
         count += mu_writers_is_operator(writer_of(one));
         overrides += writer_of(one) == MU_WRITER_OVERRIDE;
-        if (hello && mu_writers_is_operator(writer_of(one)) &&
-            !mu_field_text_equals(one, "by", mu_field_text(hello, "user"))) {
-            *mu_vec_add(&tool->arena, &ret_undone->foreign) =
-                title(tool, &(struct told){.json = one, .name = name});
-        }
-        if (!ret_undone->newest) {
+        if (target->is_relative || !ret_undone->newest) {
             code = counting_find(tool, revisions, i, &counting);
         }
-        if (counting == COUNTED || counting == ELSEWHERE) {
+        if (target->is_relative) {
+            undone_note(tool, one, counting, mu_field_text(hello, "user"), ret_undone);
+            has_own_script |= is_program && counting == COUNTED;
+            has_other_program |= is_program && counting != COUNTED && ret_undone->newest;
+        } else if (counting == ELSEWHERE || counting == PERHAPS_JOB) {
+            counting = COUNTED;
+        }
+        if (counting == COUNTED && !ret_undone->newest) {
             ret_undone->newest = mu_arena_strdup(&tool->arena, name);
         }
     }
-    ret_undone->mode = target->is_relative || count == 0 ? MU_PRESERVE_EDIT : MU_PRESERVE_ROLLBACK;
+    if (code || !target->is_last || !has_change_by(revisions, mu_field_text(hello, "user"))) {
+        ret_undone->doubt = NULL;
+    }
+    ret_undone->mode = !has_other_program && (has_own_script || count == 0) ? MU_PRESERVE_EDIT
+                                                                            : MU_PRESERVE_ROLLBACK;
     ret_undone->scope = is_from_conflict(target->json)
                             ? MU_PRESERVE_TARGET_ROLES
                             : mu_preserve_rollback_scope(count - overrides, overrides);
@@ -374,6 +433,16 @@ go_back(struct mu_tool *tool, const struct told *told, const struct undone *undo
 {
     int code = restore(edit, told);
 
+    /* At the prompt, the warnings below let the operator decide. */
+    if (!code && undone->doubt && (tool->is_yes || !isatty(STDIN_FILENO))) {
+        code = mu_diagnostic_refuse(
+            tool,
+            mu_text_make(&tool->arena,
+                         "cannot roll back to \"-1\": %s; nothing was changed; specify a revision "
+                         "from \"muster revisions\", such as %s",
+                         undone->doubt, told->name),
+            false);
+    }
     code = code ? code : restore_limit(edit, undone);
     if (code) {
         return code;
@@ -398,6 +467,8 @@ go_back(struct mu_tool *tool, const struct told *told, const struct undone *undo
     }
     mu_tool_warn_all(tool, "this undoes a change by another user", undone->foreign.items,
                      undone->foreign.count);
+    mu_tool_warn_all(tool, "this keeps a later change by a script or a hook", undone->skipped.items,
+                     undone->skipped.count);
     if (!tool->is_dry_run &&
         !mu_tool_ask(tool,
                      mu_text_make(&tool->arena, "Roll back to revision %s",
@@ -469,7 +540,7 @@ mu_muster_revisions_rollback(struct mu_tool *tool, int argc, char **argv)
                                    "--file and unset CIB_file");
     }
     tool->draft = NULL;
-    code = fetch_argument(tool, argv[0], true, &told);
+    code = fetch_argument(tool, argv[0], &told);
     if (!code && mu_arguments_has(tool, "--replace-all") &&
         epoch_of(argv[0]) > epoch_of(told.name)) {
         code = mu_tool_fail(tool,
