@@ -14,6 +14,7 @@
 #include "model/status_edit.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
+#include "replica/runner.h"
 #include "replica/safety.h"
 #include "sched/intent.h"
 
@@ -311,7 +312,9 @@ shows_running(const struct mu_state_history *entry)
            mu_names_is_among(entry->op.name, "start monitor promote migrate_from");
 }
 
-/* A script that starts its program in the background succeeds even with a wrong path. */
+/* A script that starts its program in the background succeeds even with a wrong path. Without a
+ * monitor the start must count: the resource might run for years, and a block would let the
+ * resources below it move away. */
 static bool
 awaits_monitor(const struct mu_state *state, const struct mu_state_history *entry)
 {
@@ -344,6 +347,21 @@ have_probes_differed(const struct mu_state *state, const char *resource)
     return is_running && is_stopped;
 }
 
+/* With resource-discovery, a node might never be probed. */
+static bool
+may_be_found_on(const struct mu_state *state, const struct mu_state_node *node, const char *id)
+{
+    const enum mu_hold hold = mu_safety_hold(state, node, id);
+
+    if (hold == MU_HOLD_YES || mu_unproven_find_block(state, node->id, id)) {
+        return true;
+    }
+    return hold == MU_HOLD_UNKNOWN &&
+           (mu_runner_may_plan(state, id, MU_TASK_MONITOR) ||
+            MU_ANY(one, state->pending_ops, state->pending_ops_count,
+                   one->op.interval_ms == 0 && mu_text_equal(one->op.resource, id)));
+}
+
 /* The monitor of a resource that a probe has found can run before the other probes have ended. */
 static bool
 may_be_found_twice(const struct mu_state *state, const struct mu_state_history *entry)
@@ -356,15 +374,41 @@ may_be_found_twice(const struct mu_state *state, const struct mu_state_history *
            !mu_intent_is_multi_instance(state->config, index) &&
            MU_ANY(node, state->nodes, state->nodes_count,
                   node->id != entry->node_id && mu_state_is_reachable(state, node->id) &&
-                      (mu_safety_hold(state, node, id) != MU_HOLD_NO ||
-                       mu_unproven_find_block(state, node->id, id)));
+                      may_be_found_on(state, node, id));
+}
+
+static bool
+has_good_monitor(const struct mu_state *state, uint32_t node_id, const char *resource)
+{
+    const struct mu_state_node_history *history = mu_state_node_history(state, node_id);
+
+    return MU_ANY(row, history->rows, history->count,
+                  row->slot == MU_SLOT_RECURRING && mu_text_equal(row->op.resource, resource) &&
+                      shows_running(row) && !mu_evidence_has_former_agent(state, row));
+}
+
+/* A monitor reports only changes, so the last probe must count one that has overtaken it. */
+static bool
+has_earlier_monitor(const struct mu_state *state, const char *resource)
+{
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const uint32_t id = state->nodes[i].id;
+        const struct mu_state_history *last = mu_evidence_find_last_op(state, id, resource);
+
+        if (last && shows_running(last) && !mu_evidence_has_former_agent(state, last) &&
+            has_good_monitor(state, id, resource)) {
+            return !may_be_found_twice(state, last);
+        }
+    }
+    return false;
 }
 
 static bool
 is_proof(const struct mu_state *state, const struct mu_state_history *entry)
 {
     if (entry->op.interval_ms == 0 && mu_text_equal(entry->op.name, "monitor")) {
-        return have_probes_differed(state, entry->op.resource);
+        return have_probes_differed(state, entry->op.resource) ||
+               (entry->rc != MU_RC_NOT_RUNNING && has_earlier_monitor(state, entry->op.resource));
     }
     return shows_running(entry) && !awaits_monitor(state, entry) &&
            !may_be_found_twice(state, entry);
