@@ -95,6 +95,49 @@ START_TEST(test_unfinished_review)
 }
 END_TEST
 
+static bool
+has_fencing(mu_review_findings found)
+{
+    return MU_ANY(one, found.items, found.count, one->diagnostic.code == MU_CODE_FENCING);
+}
+
+START_TEST(test_review_of_a_new_agent_beside_an_older_member)
+{
+    static const struct {
+        const char *resources;
+        uint32_t level;
+        bool is_warned;
+    } cases[] = {
+        {PRIMITIVE("db") PRIMITIVE("new"), 9, true},
+        {PRIMITIVE("db") PRIMITIVE("new"), 10, false},
+        {PRIMITIVE("db"), 9, false},
+        {"<primitive id='db' class='lsb' type='z'/>", 9, true},
+        {"<primitive id='db' class='lsb' type='z'><operations><op id='s' name='stop' interval='0' "
+         "on-fail='block'/></operations></primitive>",
+         9, false},
+    };
+
+    start(0);
+    for (size_t i = 0; i < MU_COUNT(cases); i++) {
+        struct mu_state *state =
+            mu_arena_copy(&lone.arena, mu_core_get_state(lone.core), sizeof(*state));
+        struct mu_review review = {.arena = &lone.arena, .former = state->config};
+        const char *xml =
+            mu_text_make(&lone.arena, "<configuration><resources>%s</resources></configuration>",
+                         cases[i].resources);
+        const struct mu_request request = {.type = MU_REQUEST_CONFIG,
+                                           .xml = {(const void *)xml, strlen(xml)}};
+
+        ck_assert_int_eq(
+            mu_review_propose_config(&review, snapshot_make(), &request, &(struct mu_errbuf){0}),
+            0);
+        state->members[0].feature_level = cases[i].level;
+        review.outcome->state = state;
+        ck_assert_msg(has_fencing(mu_review_run(&review)) == cases[i].is_warned, "case %zu", i);
+    }
+}
+END_TEST
+
 START_TEST(test_patterns)
 {
     static const char *const cheap[] = {
@@ -327,6 +370,7 @@ main(void)
     tcase_add_checked_fixture(tests, NULL, teardown);
     tcase_add_test(tests, test_patterns);
     tcase_add_test(tests, test_unfinished_review);
+    tcase_add_test(tests, test_review_of_a_new_agent_beside_an_older_member);
     tcase_add_loop_test(tests, test_a_stored_excess_suspends_planning_until_it_is_removed, 0,
                         MU_COUNT(oversized));
     tcase_add_test(tests, test_a_smaller_excess_has_a_smaller_estimate);

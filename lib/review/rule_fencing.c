@@ -6,6 +6,9 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "job/job.h"
+#include "model/params.h"
+#include "replica/evidence.h"
+#include "replica/feature.h"
 #include "review/rule.h"
 #include "whatif/lease_change.h"
 
@@ -25,6 +28,59 @@ is_due_anyway(struct mu_review *review, const char *node)
     return MU_ANY(one, plan->actions, plan->actions_count, is_fencing(one) && one->node == index);
 }
 
+static bool
+has_new_agent(const struct mu_config *former, const struct mu_config_resource *primitive)
+{
+    const struct mu_agent_spec agent = {.class_name = primitive->class_name,
+                                        .provider = primitive->provider ? primitive->provider : "",
+                                        .type = primitive->type};
+    const uint32_t index = former ? mu_config_find_resource(former, primitive->id) : MU_CONFIG_NONE;
+
+    return index == MU_CONFIG_NONE || former->resources[index].kind != MU_RESOURCE_PRIMITIVE ||
+           mu_evidence_is_other_agent(former, primitive->id, &agent);
+}
+
+static bool
+is_failed_stop_fenced(struct mu_review *review, uint32_t resource)
+{
+    const struct mu_params_context context = {
+        .config = review->config, .resource = resource, .now_ms = review->outcome->after->now_ms};
+    struct mu_params params;
+
+    mu_params_resolve_values(review->arena, &context, "stop", 0, &params);
+    return params.on_fail != MU_ON_FAIL_BLOCK && params.on_fail != MU_ON_FAIL_IGNORE;
+}
+
+/* An older member cannot block a new resource as replica/unproven.h does. One finding is enough,
+ * also for a file with many resources. */
+static void
+new_agents_check(struct mu_review *review)
+{
+    const struct mu_config *config = review->config;
+    const struct mu_state *state = review->outcome->state;
+
+    if (!config || !config->options.fencing_enabled || !state ||
+        mu_state_level(state) >= MU_FEATURE_UNPROVEN) {
+        return;
+    }
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        const struct mu_config_resource *one = &config->resources[i];
+
+        if (one->kind == MU_RESOURCE_PRIMITIVE && one->agent_class != MU_AGENT_FENCE &&
+            one->remote_node == MU_CONFIG_NONE && has_new_agent(review->former, one) &&
+            is_failed_stop_fenced(review, i)) {
+            const char *message = mu_text_make(
+                review->arena,
+                "nodes can be fenced if the new agent of resource \"%s\" does not work, because a member runs release 0.4 or earlier",
+                one->id);
+
+            mu_rule_report(review, one->id, message)->remedies.advice =
+                "finish the upgrade first, or give each new resource \"op stop on-fail=block\" until it has run";
+            return;
+        }
+    }
+}
+
 void
 mu_rule_check_fencing(struct mu_review *review)
 {
@@ -34,6 +90,7 @@ mu_rule_check_fencing(struct mu_review *review)
     if (review->request.type == MU_REQUEST_FENCE) {
         return;
     }
+    new_agents_check(review);
     for (size_t i = 0; i < fencings->count; i++) {
         if (fencings->items[i].warning) {
             (void)mu_rule_report(review, fencings->items[i].node, fencings->items[i].warning);
