@@ -87,11 +87,8 @@ describe_addition(const struct mu_review_outcome *outcome, const struct mu_earli
         return mu_text_make(
             outcome->arena,
             "remote node \"%s\" was removed, and the plan assumes that it answers again; otherwise "
-            "it stays offline%s; if the machine has left the cluster, leave its connection out",
-            added->id,
-            config->options.fencing_enabled && config->options.startup_fencing
-                ? ", and the next start of the whole cluster fences it"
-                : "");
+            "it stays offline; if the machine has left the cluster, leave its connection out",
+            added->id);
     }
     if (was_unmanaged(added->config, added->id, now_ms)) {
         return mu_text_make(outcome->arena,
