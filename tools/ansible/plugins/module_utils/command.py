@@ -7,12 +7,17 @@ can contain a secret reaches muster on standard input."""
 from __future__ import annotations
 
 import json
+import os
 import shlex
-import subprocess
 from typing import Any, NamedTuple
 from xml.sax.saxutils import escape
 
 from ansible.module_utils.basic import AnsibleModule
+
+try:
+    from ansible.module_utils.secrets import register_secret
+except ImportError:  # Before ansible-core 2.22, no_log_values controls the masking.
+    register_secret = None
 
 NO_DAEMON = 3
 NOT_INSTALLED = 127
@@ -31,17 +36,20 @@ class MusterModule(AnsibleModule):
 
     def mask(self, secret: str) -> None:
         """Also masks the escaped forms that a diff has, which Ansible would not recognize."""
+        register = register_secret or self.no_log_values.add
         if secret:
-            self.no_log_values.update((secret, secret.replace("\\", "\\\\").replace('"', '\\"'),
-                                       escape(secret, {'"': "&quot;"})))
+            register(secret)
+            register(secret.replace("\\", "\\\\").replace('"', '\\"'))
+            register(escape(secret, {'"': "&quot;", "\t": "&#9;", "\n": "&#10;", "\r": "&#13;"}))
 
     def take_private(self, name: str) -> str | None:
         """Returns a no_log parameter in which muster masks the secrets itself. Ansible would mask
-        the whole text, also in the diff."""
+        the whole text, also in the diff; from ansible-core 2.22, that cannot be undone."""
         value = self.params[name]
         if value is not None:
             self.params[name] = "NOT_LOGGING_PARAMETER"
-            self.no_log_values.discard(value)
+            if not register_secret:
+                self.no_log_values.discard(value)
             self.private_values.add(value)
         return value
 
@@ -56,6 +64,16 @@ class MusterModule(AnsibleModule):
                 options.append(f"{option}={','.join(value) if isinstance(value, list) else value}")
         return options
 
+    def run_with_input(self, command: list[str], stdin: str) -> tuple[int, str, str]:
+        """The input is a file in memory, because run_command() fails with "Broken pipe" if the
+        command exits before its 'data' is written."""
+        with open(os.memfd_create("input"), "w", encoding="utf-8", errors="replace") as file:
+            os.fchmod(file.fileno(), 0o600)
+            file.write(stdin)
+            file.flush()
+            return self.run_command(["/bin/sh", "-c", f'exec "$@" </proc/self/fd/{file.fileno()}', "sh", *command],
+                                    pass_fds=[file.fileno()], expand_user_and_vars=False, errors="replace")
+
     def ask(self, arguments: list[str], stdin: str = "", is_private: bool = False) -> Reply:
         """With 'is_private', the arguments are passed as a script, instead of 'stdin'."""
         program = self.get_bin_path("muster")
@@ -65,10 +83,7 @@ class MusterModule(AnsibleModule):
             arguments, stdin = ["--run", "-"], shlex.join(arguments)
             if "\n" in stdin:
                 self.fail_json(msg="invalid value: a parameter contains a line break")
-        # run_command() fails with "Broken pipe" if muster exits before its input is written.
-        done = subprocess.run([program, "--format=json", *arguments], input=stdin, capture_output=True,
-                              encoding="utf-8", errors="replace", check=False)
-        status, stdout, stderr = done.returncode, done.stdout, done.stderr
+        status, stdout, stderr = self.run_with_input([program, "--format=json", *arguments], stdin)
         try:
             return Reply(status, json.loads(stdout), stderr)
         except ValueError:
