@@ -63,23 +63,38 @@ class Installation(unittest.TestCase):
     """The role on a host that has Muster 0.10-1. Its programs only record their arguments."""
 
     PROGRAMS = {"rpm": 'test "$3" = muster && echo installed 0.10-1', "dnf": "", "firewall-cmd": "echo ssh",
-                "muster": """case $* in --version) exec echo muster $RELEASE;; *--secret-file*) cat >>~/secrets;; esac
+                "muster": """case $* in --version) exec echo muster $RELEASE;; *--secret-file*) cat >>~/secrets;;
+                             *status) test $RELEASE != 0.4.0 || exit 3;;
+                             *add\\ --remote*) exec echo '{"join_command": "muster cluster join --remote a HIDDEN"}';;
+                             esac
                              echo '{"changed": false, "cluster": {}}'"""}
+    INVENTORY = ("[muster]\nmember ansible_python_interpreter='/usr/bin/env RELEASE=0.10.0 /usr/bin/python3'\n"
+                 "[muster_remote]\nlocalhost ansible_python_interpreter=/usr/bin/python3\n"
+                 "[all:vars]\nansible_connection=local\nmuster_firewalld=false\n")
 
-    def play(self, variables=None, release="0.10.0", **keywords):
+    def play(self, variables=None, release="0.10.0", facts=None, **keywords):
+        """With 'facts', the host is the remote node of an inventory, and reports them."""
         self.home = home = Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(TOP / "tools/ansible", home / "collections/ansible_collections/muster/cluster")
         for name, body in self.PROGRAMS.items():
             (home / name).write_text(f'#!/bin/sh\necho {name} "$@" >>{home}/calls\n{body}\n')
             (home / name).chmod(0o755)
+        known = {"ansible_facts": {"pkg_mgr": "dnf", "hostname": "node1"}, "muster_nodes": ["localhost"]}
+        (home / "inventory").write_text("" if facts is None else self.INVENTORY)
+        if facts is not None:
+            result = json.dumps({"ansible_facts": {**known["ansible_facts"], **facts}})
+            (home / "library").mkdir()
+            (home / "library/report").write_text(f"#!/bin/sh\necho '{result}'\n")
+            known, keywords = {}, {"pre_tasks": [{"report": {}}], **keywords}
         (home / "play.yml").write_text(json.dumps([{
             "hosts": "localhost", "gather_facts": False, "roles": ["muster.cluster.muster"], **keywords,
-            "vars": {"ansible_facts": {"pkg_mgr": "dnf", "hostname": "node1"}, "muster_nodes": ["localhost"],
-                     "muster_secret": "HIDDEN", "muster_console": True, "muster_quorum_device": "arbiter",
+            "vars": {**known, "muster_secret": "HIDDEN", "muster_console": True, "muster_quorum_device": "arbiter",
                      **(variables or {})}}]))
         done = subprocess.run(["ansible-playbook", "play.yml"], cwd=home, input="", capture_output=True, text=True,
                               timeout=300, env={"PATH": f"{home}:{os.environ['PATH']}", "HOME": str(home),
-                                                "LANG": "C.UTF-8", "ANSIBLE_PIPELINING": "1", "RELEASE": release})
+                                                "LANG": "C.UTF-8", "ANSIBLE_PIPELINING": "1", "RELEASE": release,
+                                                "ANSIBLE_INVENTORY": "inventory"})
+        self.output = done.stdout + done.stderr
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return re.findall(r"^dnf .*|--add-service|--reload", (home / "calls").read_text(), re.M)
 
@@ -96,10 +111,40 @@ class Installation(unittest.TestCase):
                        "muster_remote_nodes": ["localhost"]}, release)
             self.assertEqual((self.home / "secrets").read_text().strip(), expected)
 
+    def test_facts_make_no_member_of_a_remote_node(self):
+        for facts in {"muster_nodes": ["localhost"], "muster_remote_nodes": []}, {"inventory_hostname": "member"}:
+            self.play({"muster_secret": SECRET, "muster_fence_agent": "fence_dummy"}, facts=facts)
+            self.assertEqual((self.home / "secrets").read_text(), REMOTE_SECRET)
+
+    def test_a_remote_node_of_0_4_joins_with_a_code(self):
+        self.play(release="0.4.0", facts={})
+        self.assertRegex((self.home / "calls").read_text(), "(?s)add --remote --count=1 .*join --remote a HIDDEN")
+        self.assertFalse((self.home / "secrets").exists())
+        self.assertIn("[WARNING]: this remote node runs release 0.4", self.output)
+
     def test_the_join_port_can_be_closed(self):
         self.play({"muster_accept_joins": False, "muster_firewalld": False})
         self.assertIn("cluster add --no-secret", (self.home / "calls").read_text())
         self.assertFalse((self.home / "secrets").exists())
+
+
+class Command(unittest.TestCase):
+    def evaluate(self, expression, before=""):
+        script = (f"{before}\nimport command\nmodule = command.MusterModule({{}})\n"
+                  f"module.exit_json(value={expression})")
+        return json.loads(subprocess.check_output(
+            ["/usr/bin/python3", "-Bc", script], cwd=TOP / "tools/ansible/plugins/module_utils", text=True,
+            input='{"ANSIBLE_MODULE_ARGS": {}}', timeout=300))["value"]
+
+    def test_arguments_are_literal_and_input_may_stay_unread(self):
+        self.assertEqual(self.evaluate("module.run_with_input(['echo', '~', '$PATH'], 'x' * 1000000)"),
+                         [0, "~ $PATH\n", ""])
+
+    def test_escaped_secrets_reach_the_registry_of_ansible_2_22(self):
+        registry = ("import sys, types, ansible.module_utils.basic; seen = []\n"
+                    "sys.modules['ansible.module_utils.secrets'] = types.SimpleNamespace(register_secret=seen.append)")
+        self.assertEqual(self.evaluate("""module.mask('a"<b') or seen""", registry),
+                         ['a"<b', 'a\\"<b', "a&quot;&lt;b"])
 
 
 class Modules(LabTest):

@@ -23,6 +23,11 @@ options:
         C(muster.cluster.remote_secret).
     type: str
     required: true
+  join_command:
+    description:
+      - What C(muster cluster add --remote) returns in the field of this name. A remote node of release 0.4
+        joins with it, because that release does not support remote secrets.
+    type: str
   name: {type: str, description: The name of the cluster.}
   address: {type: list, elements: str, description: This node's address on each link.}
   failover: {type: str, description: "C(fast), C(normal) or C(patient)."}
@@ -46,11 +51,27 @@ result:
   description: The JSON output of the command, or of its preview; see muster(8).
   returned: if a command ran
   type: dict
+needs_join_command:
+  description: The machine can join only with I(join_command).
+  returned: in check mode, on a new remote node of release 0.4
+  type: bool
 """
 
 import os
 
 from ansible_collections.muster.cluster.plugins.module_utils.command import MusterModule
+
+
+def join_with_code(module: MusterModule) -> None:
+    words = (module.params["join_command"] or "").split()
+    if "join" in words:
+        module.warn("this remote node runs release 0.4, so it joins with a code, through TCP port 5405, and "
+                    "its options are not compared with the cluster; upgrade it")
+        module.change_machine(["cluster", *words[words.index("join"):], *module.format_options("address", "timeout")])
+    if module.check_mode:
+        module.exit_json(changed=True, needs_join_command=True)
+    module.fail_json(msg="cannot join: release 0.4 does not support remote secrets; upgrade Muster on this "
+                         'machine, or set "join_command"')
 
 
 def check_remote_secret(module: MusterModule) -> None:
@@ -59,8 +80,7 @@ def check_remote_secret(module: MusterModule) -> None:
     if not program or not module.run_command([program, "--version"])[1].startswith("muster 0.4."):
         return
     if module.read_status().status and not os.path.exists("/etc/muster/remote.key"):
-        module.fail_json(msg="cannot join: release 0.4 does not support remote secrets; upgrade Muster on this "
-                             "machine or, if you trust it, set muster_remote_secret to the value of muster_secret")
+        join_with_code(module)
     module.warn("cannot compare the options with the cluster: this remote node runs release 0.4; upgrade it")
     module.exit_json(changed=False)
 
@@ -71,7 +91,7 @@ def main() -> None:
         "address": {"type": "list", "elements": "str"},
         "self_fencing": {"type": "bool"}, "remote": {"type": "bool", "default": False},
         "name": {}, "failover": {}, "quorum_device": {}, "outage": {}, "witness": {}, "timeout": {}}
-    module = MusterModule({"secret": {"required": True, "no_log": True}, **options})
+    module = MusterModule({"secret": {"required": True, "no_log": True}, "join_command": {"no_log": True}, **options})
     arguments = ["cluster", "init", "--secret-file=-", *module.format_options(*options)]
     if module.params["self_fencing"] is False:
         arguments.append("--no-self-fencing")

@@ -3,7 +3,7 @@
 # A cluster node answers this, because a remote node could lie in order to get the other secret.
 - name: Check whether the cluster supports remote secrets
   ansible.builtin.command: muster --version
-  delegate_to: "{{ (muster_nodes | select('in', ansible_play_hosts) | list + muster_nodes) | first }}"
+  delegate_to: "{{ (__muster_nodes | select('in', ansible_play_hosts) | list + __muster_nodes) | first }}"
   register: __muster_release
   when: __muster_is_remote and muster_accept_joins | bool and muster_remote_secret is undefined
   check_mode: false
@@ -37,7 +37,7 @@
 
 # In the background, because the machines wait for each other, and can outnumber the forks.
 - name: Create or join the cluster
-  when: __muster_preview.changed and not __muster_is_check
+  when: __muster_preview.changed and __muster_preview.needs_join_command is undefined and not __muster_is_check
   block:
     - name: Start the setup
       muster.cluster.member: *member
@@ -59,9 +59,37 @@
 
 - name: Choose a node for changes, preferably one with quorum
   ansible.builtin.set_fact:
-    muster_delegate: "{{ (__muster_quorate + __muster_reached + muster_nodes) | first }}"
+    muster_delegate: "{{ (__muster_quorate + __muster_reached + __muster_nodes) | first }}"
   vars:
-    __muster_reached: "{{ muster_nodes | select('in', ansible_play_hosts) | list }}"
+    __muster_reached: "{{ __muster_nodes | select('in', ansible_play_hosts) | list }}"
     __muster_quorate: >-
       {{ __muster_reached | map('extract', hostvars) | selectattr('ansible_facts.muster.cluster.quorate', 'defined')
          | selectattr('ansible_facts.muster.cluster.quorate') | map(attribute='inventory_hostname') | list }}
+
+# A join code admits only remote nodes, so a host gains nothing by claiming that release.
+- name: Add the remote nodes of release 0.4
+  when: __muster_preview.needs_join_command is defined and not __muster_is_check
+  block:
+    - name: Get a join code
+      ansible.builtin.command: muster cluster add --remote --count={{ __muster_joining | length }} --format=json
+      vars:
+        __muster_joining: >-
+          {{ ansible_play_batch | map('extract', hostvars)
+             | selectattr('__muster_preview.needs_join_command', 'defined') | map(attribute='inventory_hostname') | list }}
+      delegate_to: "{{ muster_delegate }}"
+      throttle: 1 # The later hosts get the code of the first.
+      register: __muster_code
+      changed_when: true
+      failed_when: false
+      no_log: true
+
+    - name: Check the join code
+      ansible.builtin.assert:
+        that: __muster_code.rc == 0
+        fail_msg: cannot get a join code; for the cause, run "muster cluster add --remote" on {{ muster_delegate }}
+        quiet: true
+
+    - name: Join with the code
+      muster.cluster.member:
+        <<: *member
+        join_command: "{{ (__muster_code.stdout | from_json).join_command }}"

@@ -2,10 +2,13 @@
 ---
 - name: Check the inventory
   ansible.builtin.assert:
-    that: muster_nodes | length > 0 and (inventory_hostname in muster_nodes) != (inventory_hostname in muster_remote_nodes)
+    that:
+      - __muster_nodes | length > 0
+      - (inventory_hostname in __muster_nodes) != (inventory_hostname in __muster_remote_nodes)
     fail_msg: >-
       host "{{ inventory_hostname }}" must be in either the group "muster", which must not be empty,
-      or the group "muster_remote"; for other groups, set muster_nodes and muster_remote_nodes
+      or the group "muster_remote"; for other groups, set muster_nodes and muster_remote_nodes,
+      but not as cached facts
     quiet: true
 
 - name: Check the fence parameters

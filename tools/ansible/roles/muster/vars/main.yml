@@ -1,7 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 ---
 __muster_is_check: "{{ __muster_probe is skipped }}"
-__muster_is_remote: "{{ inventory_hostname in muster_remote_nodes }}"
+# Any module's result can add facts, which override the defaults, the variables of the inventory and
+# even inventory_hostname, but neither "groups" nor this file. So each use checks the facts again.
+__muster_nodes: "{{ groups.muster | default([]) if 'muster_nodes' in ansible_facts else muster_nodes }}"
+__muster_remote_nodes: >-
+  {{ groups.muster_remote | default([]) if 'muster_remote_nodes' in ansible_facts else muster_remote_nodes }}
+__muster_is_remote: >-
+  {{ 'inventory_hostname' in ansible_facts or inventory_hostname not in __muster_nodes
+     or inventory_hostname in groups.muster_remote | default([]) }}
 __muster_remote_secret: >-
   {{ muster_secret if __muster_release.stdout | default('') is match('muster 0[.]4[.]')
      else muster_secret | muster.cluster.remote_secret }}
@@ -43,7 +50,7 @@ __muster_pinned: >-
 
 # From the inventory alone: a host that is unreachable or outside --limit has no facts.
 __muster_addresses: >-
-  {% for host in muster_nodes %}
+  {% for host in __muster_nodes %}
   {{ (hostvars[host].muster_address | default(hostvars[host].ansible_host) | default(host)).split(',')[0] }}
   {% endfor %}
 __muster_zone: "{{ ['--zone', muster_firewalld_zone] if muster_firewalld_zone is defined else [] }}"
