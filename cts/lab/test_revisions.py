@@ -199,14 +199,12 @@ class Revisions(LabTest):
         self.assertNotRegex(self.configuration(), "(standby|maintenance)=(on|true)|rule")
         self.assertIn("room=7", self.configuration())
 
-    def test_rollback_undoes_the_change_of_another_user_only_at_the_prompt(self):
+    def test_rollback_warns_about_the_change_of_another_user(self):
         before = self.configuration()
         self.lab.shell("node1", "groupadd -f muster; useradd -G muster bob; "
                        "runuser -u bob -- muster configure property batch-limit=7 -m tuning")
-        for option in "--yes", "--force":
-            self.assertRegex(self.tool("rollback", "-1", option).stderr, "(?s)another user.*bob@node1.*tuning")
-            self.assertIn("batch-limit=7", self.configuration())
-        self.assertIn("bob@node1", self.lab.shell("node1", "echo y | script -qec 'muster rollback -1' /dev/null"))
+        self.assertRegex(self.tool("rollback", "-1").stderr, "(?s)another user.*bob@node1.*tuning.*confirmation")
+        self.assertIn("bob@node1", self.done("rollback", "-1", "--yes").stderr)
         self.assertEqual(self.configuration(), before)
         self.assertNotIn("another user", self.done("rollback", "-1", "--yes").stderr)
 

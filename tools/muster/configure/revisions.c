@@ -320,18 +320,6 @@ restore(struct mu_cib_edit *edit, const struct told *told)
     return MU_TOOL_OK;
 }
 
-/* A user who has changed nothing can only mean the change of someone else. */
-static bool
-has_change_by(const json_t *revisions, const char *user)
-{
-    mu_field_foreach_in(one, revisions) {
-        if (writer_of(one) != MU_WRITER_CLUSTER && mu_field_text_equals(one, "by", user)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Notes what the caller of "-N" might not expect about a revision after the target. */
 static void
 undone_note(struct mu_tool *tool, json_t *revision, enum counting counting, const char *user,
@@ -342,7 +330,6 @@ undone_note(struct mu_tool *tool, json_t *revision, enum counting counting, cons
 
     if (counting == COUNTED && !mu_field_text_equals(revision, "by", user)) {
         *mu_vec_add(&tool->arena, &undone->foreign) = text;
-        undone->doubt = mu_text_make(&tool->arena, "another user made the last change (%s)", text);
     } else if (counting != COUNTED && counting != SKIPPED && !undone->newest) {
         *mu_vec_add(&tool->arena, &undone->skipped) = text;
         if (counting != ELSEWHERE) {
@@ -391,7 +378,7 @@ undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_
             ret_undone->newest = mu_arena_strdup(&tool->arena, name);
         }
     }
-    if (code || !target->is_last || !has_change_by(revisions, mu_field_text(hello, "user"))) {
+    if (code || !target->is_last) {
         ret_undone->doubt = NULL;
     }
     ret_undone->mode = !has_other_program && (has_own_script || count == 0) ? MU_PRESERVE_EDIT
