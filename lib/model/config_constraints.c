@@ -154,15 +154,26 @@ sets_read(struct mu_config_reader *reader, const struct mu_doc_element *element,
 
 static void
 submatches_copy(struct mu_arena *arena, const char *id,
-                const regmatch_t *matches, struct mu_config_match *match)
+                const regmatch_t *matches, size_t count, struct mu_config_match *match)
 {
-    for (unsigned i = 0; i < SUBMATCHES_COUNT; i++) {
+    for (unsigned i = 0; i < count; i++) {
         if (matches[i].rm_so >= 0) {
             match->submatches[i] =
                 mu_arena_strndup(arena, id + matches[i].rm_so,
                                  (size_t)(matches[i].rm_eo - matches[i].rm_so));
         }
     }
+}
+
+static bool
+pattern_reject(struct mu_config_reader *reader, const struct mu_doc_element *element,
+               const char *pattern)
+{
+    mu_config_reader_reject(reader, element, -EBADMSG,
+                            "rsc-pattern \"%.64s\" is not a valid regular "
+                            "expression, or is too large",
+                            pattern);
+    return false;
 }
 
 /* Finds the top-level resources that the pattern fits; a "!" in front turns it
@@ -173,25 +184,20 @@ pattern_match(struct mu_config_reader *reader,
               struct mu_config_location *location)
 {
     const struct mu_config *config = reader->config;
-    const char *pattern = mu_config_reader_text(reader, element, "rsc-pattern");
+    const char *pattern = location->pattern;
+    const size_t parts_count = mu_pattern_has_unsafe_submatches(pattern) ? 1 : SUBMATCHES_COUNT;
     bool is_inverted = *pattern == '!';
     MU_VEC(struct mu_config_match) matches = {0};
     regmatch_t parts[SUBMATCHES_COUNT];
     regex_t regex;
     size_t cached = 0;
 
-    location->pattern = pattern;
-    if (mu_pattern_is_too_complex(pattern)) {
+    if (mu_pattern_is_location_too_complex(location)) {
         mu_config_reader_warn(reader, element, "rsc-pattern \"%.64s\" is too complex", pattern);
         return true;
     }
-    if (!mu_config_pattern_is_bounded(pattern) ||
-        regcomp(&regex, pattern + is_inverted, REG_EXTENDED) != 0) {
-        mu_config_reader_reject(reader, element, -EBADMSG,
-                                "rsc-pattern \"%.64s\" is not a valid regular "
-                                "expression, or is too large",
-                                pattern);
-        return false;
+    if (regcomp(&regex, pattern + is_inverted, REG_EXTENDED) != 0) {
+        return pattern_reject(reader, element, pattern);
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {
         const struct mu_config_resource *resource = &config->resources[i];
@@ -211,14 +217,14 @@ pattern_match(struct mu_config_reader *reader,
             cached = 0;
         }
         cached += strlen(resource->id) * strlen(resource->id);
-        fits = regexec(&regex, resource->id, SUBMATCHES_COUNT, parts, 0) == 0;
+        fits = regexec(&regex, resource->id, parts_count, parts, 0) == 0;
         if (fits == is_inverted) {
             continue;
         }
         match = mu_vec_add(reader->arena, &matches);
         match->resource = i;
         if (fits) {
-            submatches_copy(reader->arena, resource->id, parts, match);
+            submatches_copy(reader->arena, resource->id, parts, parts_count, match);
         }
     }
     regfree(&regex);
@@ -301,9 +307,14 @@ location_read(struct mu_config_reader *reader,
         }
     } else if (mu_doc_get(element, "rsc-pattern") &&
                !mu_doc_get(element, "rsc")) {
-        if (!pattern_match(reader, element, location)) {
-            return false;
+        const char *pattern = mu_config_reader_text(reader, element, "rsc-pattern");
+
+        /* Every release must reject the same patterns, also those that are too complex. */
+        if (!mu_config_pattern_is_bounded(pattern) ||
+            !mu_pattern_is_valid(pattern + (*pattern == '!'))) {
+            return pattern_reject(reader, element, pattern);
         }
+        location->pattern = pattern;
     } else if (!named_read(reader, element, "rsc", &named)) {
         return false;
     } else if (named.several) {
@@ -319,7 +330,7 @@ location_read(struct mu_config_reader *reader,
                                 "a node or a rule is required");
         return false;
     }
-    return true;
+    return !location->pattern || pattern_match(reader, element, location);
 }
 
 static bool

@@ -12,7 +12,18 @@
 
 #include <stdbool.h>
 
+struct mu_config_location;
+
 /* Returns false for what mu_config_pattern_is_bounded() rejects, which is never compiled either. */
 bool mu_pattern_is_too_complex(const char *pattern);
+
+/* Returns whether regexec() might never return if it is asked for the submatches. */
+bool mu_pattern_has_unsafe_submatches(const char *pattern);
+
+/* Also returns true if the rules of 'location' refer to unsafe submatches. */
+bool mu_pattern_is_location_too_complex(const struct mu_config_location *location);
+
+/* Returns whether a pattern is bounded, and regcomp() would accept it, given enough time. */
+bool mu_pattern_is_valid(const char *pattern);
 
 #endif /* MU_MODEL_PATTERN_H */

@@ -94,6 +94,8 @@ enum {
     MU_FEATURE_UNPROVEN = 10,
     /* A probe does not replace the presumption that another agent runs a removed resource. */
     MU_FEATURE_LATE_PROBE = 10,
+    /* No member asks regexec() for unsafe submatches; see model/pattern.h. */
+    MU_FEATURE_SAFE_SUBMATCHES = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

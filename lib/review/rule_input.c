@@ -5,9 +5,13 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "crm/agent_check.h"
 #include "job/schedule_config.h"
+#include "model/pattern.h"
+#include "replica/feature.h"
+#include "replica/state.h"
 #include "review/rule.h"
 #include "sched/plan_limit.h"
 
@@ -129,6 +133,38 @@ excess_find(struct mu_review *review)
     return excess && before && mu_rule_get_former_plan(review)->suspension ? NULL : excess;
 }
 
+static bool
+has_pattern(const struct mu_config *config, const char *pattern)
+{
+    return config && MU_ANY(one, config->locations, config->locations_count,
+                            mu_text_equal_or_null(one->pattern, pattern));
+}
+
+/* An older member asks for the submatches of every pattern, and could hang. */
+static void
+submatches_check(struct mu_review *review)
+{
+    const struct mu_state *state = review->outcome->state;
+
+    if (!state || mu_state_level(state) >= MU_FEATURE_SAFE_SUBMATCHES) {
+        return;
+    }
+    for (uint32_t i = 0; i < review->config->locations_count; i++) {
+        const struct mu_config_location *new = &review->config->locations[i];
+
+        if (new->pattern && mu_pattern_has_unsafe_submatches(new->pattern) &&
+            !has_pattern(review->former, new->pattern)) {
+            const char *message = mu_text_make(
+                review->arena,
+                "the regular expression of constraint \"%s\" could hang a node with an older release",
+                new->id);
+
+            mu_rule_report(review, new->id, message)->remedies.advice =
+                "repeat no group that can be empty, or upgrade all nodes first";
+        }
+    }
+}
+
 void
 mu_rule_check_limit(struct mu_review *review)
 {
@@ -136,5 +172,7 @@ mu_rule_check_limit(struct mu_review *review)
 
     if (excess) {
         mu_rule_report(review, excess->object, excess->message)->remedies = excess->remedies;
+    } else {
+        submatches_check(review);
     }
 }

@@ -196,7 +196,7 @@ location_estimate(struct estimator *estimator, const struct mu_config_location *
     count *= location->rules_count > 0 ? location->rules_count : 1;
     tally_add(&estimator->memory, (struct share){"constraint", location->id,
                                                  count * (LOCATION_SIZE + estimator->scores_size)});
-    if (location->pattern && mu_pattern_is_too_complex(location->pattern)) {
+    if (mu_pattern_is_location_too_complex(location)) {
         tally_add(&estimator->patterns, (struct share){"constraint", location->id, 1});
     }
 }
