@@ -51,6 +51,7 @@
 #include "node/core.h"
 #include "replica/load_targets.h"
 #include "replica/state.h"
+#include "review/review.h"
 #include "sched/suspension.h"
 #include "show/hazard.h"
 #include "sys/clock.h"
@@ -67,6 +68,10 @@ enum {
     HUNG_S = 10,           /* The peers exclude a silent daemon then, and later fence its node. */
     HUNG_WATCHDOG_S = 5,   /* The next daemon must feed the watchdog in time. */
 };
+
+_Static_assert((int)MU_REVIEW_CPU_SECONDS_MAX < (int)HUNG_S &&
+                   (int)MU_REVIEW_WATCHDOG_CPU_SECONDS_MAX < (int)HUNG_WATCHDOG_S,
+               "a change that passes the review must not abort a daemon");
 
 /* ---- Beginning and end --------------------------------------------------- */
 

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "api/request.h"
 #include "api/response.h"
@@ -202,6 +203,9 @@ mu_api_review_run(struct mu_api *api, const struct mu_api_proposal *proposal)
                                                 ? mu_review_classify_request(proposal->change)
                                                 : proposal->subject}};
     struct mu_errbuf err = {.text = ""};
+    const bool is_watched =
+        api->host.agent_host && api->host.agent_host(api->host.context)->has_watchdog;
+    const clock_t started = clock();
     int rc = mu_review_json_read_options(proposal->call->request, &run.review.options, &err);
 
     if (rc == 0 && mu_api_worker_is_inside(api)) {
@@ -217,8 +221,13 @@ mu_api_review_run(struct mu_api *api, const struct mu_api_proposal *proposal)
         return;
     }
     mu_review_run_stage(&run.review);
-    fallback_set(&run);
-    mu_review_run_stage(&run.review);
+    if (is_watched && run.review.subject == MU_REVIEW_CONFIG &&
+        clock() - started > MU_REVIEW_WATCHDOG_CPU_SECONDS_MAX * CLOCKS_PER_SEC) {
+        run.review.stage = MU_REVIEW_ESSENTIAL; /* It counts as unfinished. */
+    } else {
+        fallback_set(&run);
+        mu_review_run_stage(&run.review);
+    }
     findings_deliver(&run, mu_review_list_findings(&run.review));
 }
 

@@ -281,8 +281,8 @@ mu_rule_check_fatal(struct mu_review *review)
     if (review->stage == MU_REVIEW_ESSENTIAL) {
         const char *message = mu_text_make(
             review->arena,
-            "the cluster could not run this configuration: its trial has crashed, timed out, or exceeded %d s of CPU time or %d GiB of memory",
-            MU_REVIEW_CPU_SECONDS_MAX, MU_REVIEW_GIB_MAX);
+            "the cluster could not run this configuration: its trial has crashed, timed out, or exceeded %d s of CPU time (%d s with a watchdog) or %d GiB of memory",
+            MU_REVIEW_CPU_SECONDS_MAX, MU_REVIEW_WATCHDOG_CPU_SECONDS_MAX, MU_REVIEW_GIB_MAX);
 
         mu_rule_report(review, NULL, message)->remedies.advice =
             "use fewer instances or constraints, or try another node if this node is overloaded";

@@ -19,8 +19,12 @@ struct mu_jobs;
 struct mu_votes;
 
 /* The limits of the reviewing process. The members would take a coordinator that plans much longer
- * for hung. */
-enum { MU_REVIEW_CPU_SECONDS_MAX = 8, MU_REVIEW_GIB_MAX = 2 };
+ * for hung. A daemon that feeds a watchdog has less time, which limits the essential stage. */
+enum {
+    MU_REVIEW_CPU_SECONDS_MAX = 8,
+    MU_REVIEW_WATCHDOG_CPU_SECONDS_MAX = 4,
+    MU_REVIEW_GIB_MAX = 2
+};
 
 /* The way by which a change arrives. */
 enum mu_review_entrance {
