@@ -76,6 +76,7 @@ driver_boot(struct mu_driver *driver, const struct mu_ring_map *map)
                 .moved_count = moved_count,
                 .crashes_count = mu_crash_file_read().count,
                 .crashed_config = mu_crash_file_read().config,
+                .has_crashed_loading = mu_crash_file_read().is_loading,
             },
     };
 

@@ -86,7 +86,8 @@ mu_lone_core_start(struct mu_lone_core *lone, struct mu_crash_record crashes)
                                           .nodelist = &node,
                                           .nodelist_count = 1,
                                           .crashes_count = crashes.count,
-                                          .crashed_config = crashes.config}});
+                                          .crashed_config = crashes.config,
+                                          .has_crashed_loading = crashes.is_loading}});
     step(lone, (struct mu_event){.type = MU_EVENT_RING,
                                  .ring = {{1, 1}, &node.id, 1, &member, 1, false}});
     step(lone, (struct mu_event){.type = MU_EVENT_QUORUM,

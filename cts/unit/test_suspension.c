@@ -2,6 +2,7 @@
 /* The limits of patterns and plans, and the suspension of planning. */
 
 #include <check.h>
+#include <regex.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -14,7 +15,9 @@
 #include "cts/unit/stage.h"
 #include "daemon/store/crash_file.h"
 #include "model/pattern.h"
+#include "node/core_private.h"
 #include "replica/state.h"
+#include "replica/state_dump.h"
 #include "review/review.h"
 #include "sched/plan_limit.h"
 #include "sched/suspension.h"
@@ -148,6 +151,10 @@ START_TEST(test_patterns)
         "(.*)*",
         "([a-z]*|[0-9]*)+",
         "w+++",
+        "(-|$)+",
+        "(^|$)*",
+        "(^b|)+",
+        "a{1\\,2}",
         "[]++++++++++++++++++++]",
         "[[:alpha:]++++++++++++++++++++]",
         "(^|-)db($|-)",
@@ -160,9 +167,7 @@ START_TEST(test_patterns)
                                          "^(a?|b?){40}",
                                          "(\\b){40}",
                                          "(a*){1,}{1,}{1,}{1,}{1,}{1,}{1,}{1,}",
-                                         "(^|$)*",
-                                         "(^b|)+",
-                                         "(()|a.|)*",
+                                         "(b*){2}(^|\\b|\\B)*",
                                          "[{](a*)\\1}",
                                          "(w+++++++++++++++++){0}"};
 
@@ -176,8 +181,81 @@ START_TEST(test_patterns)
 }
 END_TEST
 
+START_TEST(test_validity_is_that_of_the_library)
+{
+    static const char *const tokens[] = {"",   "a", "(", ")", "|", "+",  "{2",
+                                         ",1", "}", "[", "]", "^", "\\", "-"};
+    const size_t n = MU_COUNT(tokens);
+
+    for (size_t i = 0; i < n * n * n * n; i++) {
+        char text[16];
+        regex_t regex;
+        bool is_valid;
+
+        (void)mu_text_format(text, sizeof(text), "%s%s%s%s", tokens[i % n], tokens[i / n % n],
+                             tokens[i / n / n % n], tokens[i / n / n / n]);
+        is_valid = mu_config_pattern_is_bounded(text) && regcomp(&regex, text, REG_EXTENDED) == 0;
+        if (is_valid) {
+            regfree(&regex);
+        }
+        ck_assert_msg(mu_pattern_is_valid(text) == is_valid, "%s", text);
+    }
+}
+END_TEST
+
+#define BAN(pattern, attribute) \
+    "<constraints><rsc_location id='web' rsc-pattern='" pattern \
+    "'><rule id='r' score='-INFINITY'><expression id='e' attribute='" attribute \
+    "' operation='not_defined'/></rule></rsc_location></constraints>"
+
+static const char *const obeyed[] = {BAN("db(-|$)+", "a%1"), BAN("(^d|b*)+", "a%0"),
+                                     BAN("(a*|d*|c*)+", "a")};
+
+START_TEST(test_a_repeated_empty_group_is_obeyed)
+{
+    start(0);
+    configure("", obeyed[_i]);
+    ck_assert_uint_eq(lone.stops_count, 1);
+}
+END_TEST
+
+START_TEST(test_an_invalid_pattern_is_rejected_even_if_complex)
+{
+    start(0);
+    configure("", BAN("(" COSTLY, "a"));
+    configure("", BAN("[z-a]" COSTLY, "a"));
+    configure("", BAN("!*" COSTLY, "a"));
+    ck_assert_uint_eq(mu_core_get_state(lone.core)->config_index, 1);
+}
+END_TEST
+
+START_TEST(test_failures_while_loading_omit_the_constraints_until_a_retry)
+{
+    struct mu_snapshot *snapshot;
+    struct mu_state *state;
+    struct mu_span dump;
+
+    mu_lone_core_start(&lone, (struct mu_crash_record){.count = 3, .is_loading = true});
+    configure(PRIMITIVE("new"), obeyed[0]);
+    state = &lone.core->state;
+    dump = mu_state_dump_encode(state, 1, "v", &lone.arena);
+    mu_state_init(state, state->arena, state->config_arena);
+    ck_assert_int_eq(mu_state_dump_decode(dump, "v", state, &(uint32_t){0}), 0);
+    ck_assert_uint_eq(state->config->locations_count, 0);
+    snapshot = snapshot_make();
+    snapshot->coordinator = MU_CONFIG_NONE;
+    ck_assert(mu_suspension_find_cause(&lone.arena, snapshot));
+    ck_assert(mu_crash_loop_get_record(lone.core).is_loading);
+    mu_lone_core_submit(&lone, (struct mu_request){.type = MU_REQUEST_CLEANUP});
+    mu_lone_core_advance(&lone, 15);
+    ck_assert_uint_eq(state->config->locations_count, 1);
+    ck_assert_uint_eq(lone.starts_count, 1);
+}
+END_TEST
+
 static const char *const oversized[][2] = {
     {CLONE("1024"), ""},
+    {"", BAN("(a*|d*|c*)+", "a%1")},
     {CLONE("480"), ""}, /* Only the plan shows its size. */
     {"", "<constraints><rsc_location id='web' rsc-pattern='" COSTLY "' node='n1' score='1'/>"
          "</constraints>"},
@@ -369,6 +447,10 @@ main(void)
     tcase_set_timeout(tests, 300);
     tcase_add_checked_fixture(tests, NULL, teardown);
     tcase_add_test(tests, test_patterns);
+    tcase_add_test(tests, test_validity_is_that_of_the_library);
+    tcase_add_loop_test(tests, test_a_repeated_empty_group_is_obeyed, 0, MU_COUNT(obeyed));
+    tcase_add_test(tests, test_an_invalid_pattern_is_rejected_even_if_complex);
+    tcase_add_test(tests, test_failures_while_loading_omit_the_constraints_until_a_retry);
     tcase_add_test(tests, test_unfinished_review);
     tcase_add_test(tests, test_review_of_a_new_agent_beside_an_older_member);
     tcase_add_loop_test(tests, test_a_stored_excess_suspends_planning_until_it_is_removed, 0,

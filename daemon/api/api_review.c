@@ -96,6 +96,7 @@ state_make_writable(const struct run *run)
     }
     mu_state_init(copy, mu_arena_new_child(arena, state->arena->size_max),
                   mu_arena_new_child(arena, state->config_arena->size_max));
+    copy->omission = state->omission;
     return mu_state_decode(copy, mu_state_encode(state, arena)) == 0 ? copy : NULL;
 }
 

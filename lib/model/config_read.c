@@ -6,6 +6,7 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "model/cib_pacemaker3.h"
+#include "model/config_partial.h"
 
 enum {
     ARENA_MARGIN = 4 << 20, /* More than one step of reading takes. */
@@ -110,10 +111,10 @@ devices_index(struct mu_arena *arena, struct mu_config *config)
     config->devices_count = (uint32_t)devices.count;
 }
 
-int
-mu_config_read(struct mu_arena *arena, const struct mu_doc *doc,
-               enum mu_config_strictness strictness,
-               const struct mu_config **ret_config, struct mu_errbuf *err)
+static int
+sections_read(struct mu_arena *arena, const struct mu_doc *doc,
+              enum mu_config_strictness strictness, bool has_constraints,
+              const struct mu_config **ret_config, struct mu_errbuf *err)
 {
     struct mu_arena scratch;
     struct mu_config_reader reader = {
@@ -141,7 +142,9 @@ mu_config_read(struct mu_arena *arena, const struct mu_doc *doc,
         mu_config_nodes_read(&reader);
         mu_config_resources_read(&reader);
         mu_config_implied_add(&reader);
-        mu_config_constraints_read(&reader);
+        if (has_constraints) {
+            mu_config_constraints_read(&reader);
+        }
         mu_config_levels_read(&reader);
         mu_config_alerts_read(&reader);
         (void)mu_config_reader_may_go_on(&reader);
@@ -160,6 +163,21 @@ mu_config_read(struct mu_arena *arena, const struct mu_doc *doc,
                          NULL);
     *ret_config = reader.config;
     return 0;
+}
+
+int
+mu_config_read(struct mu_arena *arena, const struct mu_doc *doc,
+               enum mu_config_strictness strictness,
+               const struct mu_config **ret_config, struct mu_errbuf *err)
+{
+    return sections_read(arena, doc, strictness, true, ret_config, err);
+}
+
+int
+mu_config_partial_read(struct mu_arena *arena, const struct mu_doc *doc,
+                       const struct mu_config **ret_config, struct mu_errbuf *err)
+{
+    return sections_read(arena, doc, MU_CONFIG_LENIENT, false, ret_config, err);
 }
 
 int

@@ -34,7 +34,13 @@ void
 mu_crash_loop_boot(struct mu_core *core, const struct mu_event_boot *event)
 {
     core->crash_loop = (struct mu_core_crash_loop){
-        .record = {event->crashed_config, event->crashes_count}, .since = core->now};
+        .record = {event->crashed_config, event->crashes_count, true}, .since = core->now};
+    if (event->has_crashed_loading && event->crashes_count >= CRASHES_MAX - 1) {
+        core->state.omission =
+            event->crashes_count >= CRASHES_MAX ? MU_OMISSION_ALL : MU_OMISSION_EARLIER;
+    } else if (event->crashes_count > CRASHES_MAX + 1) {
+        core->state.omission = MU_OMISSION_EARLIER;
+    }
     if (event->crashes_count >= CRASHES_MAX) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_PLAN,
                       "musterd has failed repeatedly, and starts without planning; see "
@@ -48,6 +54,33 @@ mu_crash_loop_request_retry(struct mu_core *core)
     core->crash_loop.is_retry_requested = core->crash_loop.record.count >= CRASHES_MAX;
 }
 
+/* Returns whether the model is whole. Earlier revisions can still hold the cause of the failures.
+ */
+static bool
+constraints_restore(struct mu_core *core)
+{
+    struct mu_state *state = &core->state;
+
+    if (state->omission != MU_OMISSION_ALL) {
+        return true;
+    }
+    if (state->config) {
+        struct mu_arena *arena = mu_arena_new_child(&core->scratch, state->config_arena->size_max);
+        struct mu_state trial = *state;
+
+        trial.omission = MU_OMISSION_EARLIER;
+        trial.config_arena = arena;
+        if (mu_state_set_config(&trial, state->config_xml, NULL) < 0) {
+            return false;
+        }
+        /* Effects of this step can borrow from the former model. */
+        mu_arena_adopt(state->config_arena, arena);
+        state->config = trial.config;
+    }
+    state->omission = MU_OMISSION_EARLIER;
+    return true;
+}
+
 static void
 record_update(struct mu_core *core)
 {
@@ -58,6 +91,9 @@ record_update(struct mu_core *core)
     const bool is_changed = loop->record.config != 0 && loop->record.config != config;
 
     loop->record.config = config;
+    /* A proposal that came with the state is read when it is committed. */
+    loop->record.is_loading &=
+        core->state.omission == MU_OMISSION_ALL || core->state.proposal.is_present;
     if (loop->record.count < CRASHES_MAX) {
         loop->record.count = is_changed || age_ms >= STABLE_MS ? 0 : loop->record.count;
         return;
@@ -65,8 +101,10 @@ record_update(struct mu_core *core)
     loop->is_retry_requested |= is_changed;
     if (age_ms >= (loop->is_retry_requested ? RETRY_MS_MIN : RETRY_MS)) {
         /* One more failure suspends planning again. */
-        *loop =
-            (struct mu_core_crash_loop){.record = {config, CRASHES_MAX - 1}, .since = core->now};
+        if (constraints_restore(core)) {
+            loop->record = (struct mu_crash_record){.config = config, .count = CRASHES_MAX - 1};
+        }
+        *loop = (struct mu_core_crash_loop){.record = loop->record, .since = core->now};
         core->is_changed = true;
     }
 }
@@ -82,7 +120,9 @@ mu_crash_loop_consider(struct mu_core *core)
         return;
     }
     record_update(core);
-    wanted.value = mu_suspension_format(mu_crash_loop_get_suspension(core));
+    wanted.value = core->state.omission == MU_OMISSION_ALL
+                       ? MU_SUSPENSION_UNREAD
+                       : mu_suspension_format(mu_crash_loop_get_suspension(core));
     if (!mu_text_equal_or_null(wanted.value, mu_state_get_attribute(self, wanted.name)) &&
         mu_instant_is_due(core->crash_loop.resend, core->now)) {
         core->crash_loop.resend = mu_instant_after(core->now, RESEND_MS);

@@ -8,13 +8,18 @@
  * The daemon keeps the record across its restarts, and adds each failure to it. A suspended daemon
  * remains a member, so neither its peers nor its watchdog have a reason to reset the node.
  *
- * Invariant: the retries alone never reach the start limit of muster.service. */
+ * A daemon that fails while it loads the state omits the constraints, whose regular expressions
+ * have no bound on their time: first those of earlier revisions, then also the current ones.
+ *
+ * Invariants: the retries alone never reach the start limit of muster.service. Planning is
+ * suspended as long as the current constraints are omitted. */
 
 #include "node/core.h"
 
 struct mu_crash_record {
     uint64_t config; /* A part of the digest of the configuration. */
     uint32_t count;
+    bool is_loading; /* The daemon is not a member with the whole configuration yet. */
 };
 
 struct mu_core_crash_loop {

@@ -85,6 +85,7 @@ struct mu_event_boot {
     uint32_t moved_count;
     uint32_t crashes_count;   /* Recent failures of the daemons before this one. */
     uint64_t crashed_config;  /* The configuration of the last; see crash_loop.h. */
+    bool has_crashed_loading; /* The last daemon had not read the whole configuration. */
 };
 
 struct mu_event_nodelist {

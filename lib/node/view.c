@@ -43,6 +43,8 @@ enum rank { /* Who may coordinate. */
 static void
 state_give_up(struct mu_core *core)
 {
+    const enum mu_state_omission omission = core->state.omission;
+
     core->membership.is_hot = false;
     core->membership.shows_stored = false;
     core->membership.is_provisional = false;
@@ -53,6 +55,7 @@ state_give_up(struct mu_core *core)
     mu_arena_adopt(&core->scratch, &core->state_arena);
     mu_arena_adopt(&core->scratch, &core->config_arena);
     mu_state_init(&core->state, &core->state_arena, &core->config_arena);
+    core->state.omission = omission;
     mu_applied_mark_replaced(core);
     mu_conflict_reset(core);
     mu_execution_disown(core);

@@ -436,7 +436,7 @@ mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *former,
 static struct mu_removed
 untracked_remotes_list(struct mu_arena *arena, const struct mu_state *state, struct mu_span xml)
 {
-    const struct mu_config *config = state->config ? mu_earlier_parse(arena, xml) : NULL;
+    const struct mu_config *config = state->config ? mu_earlier_parse(arena, state, xml) : NULL;
     struct mu_removed all = mu_removed_list_primitives(arena, config, false);
     struct mu_removed strays = {all.items, 0};
 

@@ -6,12 +6,13 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "doc/doc.h"
+#include "model/config_partial.h"
 #include "wire/delta.h"
 
 enum { SEARCHED_IDS_MAX = 16 };
 
 const struct mu_config *
-mu_earlier_parse(struct mu_arena *arena, struct mu_span xml)
+mu_earlier_parse(struct mu_arena *arena, const struct mu_state *state, struct mu_span xml)
 {
     const struct mu_config *config = NULL;
     struct mu_errbuf err = {.text = ""};
@@ -21,7 +22,9 @@ mu_earlier_parse(struct mu_arena *arena, struct mu_span xml)
     if (mu_doc_parse(xml, &doc, &err) < 0) {
         return NULL;
     }
-    r = mu_config_read(arena, doc, MU_CONFIG_LENIENT, &config, &err);
+    r = state->omission != MU_OMISSION_NONE
+            ? mu_config_partial_read(arena, doc, &config, &err)
+            : mu_config_read(arena, doc, MU_CONFIG_LENIENT, &config, &err);
     mu_doc_free(doc);
     return r < 0 ? NULL : config;
 }
@@ -37,7 +40,7 @@ mu_earlier_read(struct mu_arena *arena, const struct mu_state *state,
         return NULL;
     }
     *budget -= xml.size;
-    return mu_earlier_parse(arena, xml);
+    return mu_earlier_parse(arena, state, xml);
 }
 
 /* "0.12 (root)" */
@@ -113,7 +116,7 @@ mu_earlier_find_last(struct mu_arena *arena, const struct mu_state *state,
             continue;
         }
         budget -= xml.size;
-        config = mu_earlier_parse(arena, xml);
+        config = mu_earlier_parse(arena, state, xml);
         for (size_t k = 0; config && k < count; k++) {
             if (!lookups[k].config &&
                 mu_config_find_resource(config, lookups[k].id) != MU_CONFIG_NONE) {

@@ -16,7 +16,8 @@
 enum { MU_EARLIER_SIZE_MAX = 4 << 20 };
 
 /* Reads 'xml' on 'arena'. Null if it is damaged. */
-const struct mu_config *mu_earlier_parse(struct mu_arena *arena, struct mu_span xml);
+const struct mu_config *mu_earlier_parse(struct mu_arena *arena, const struct mu_state *state,
+                                         struct mu_span xml);
 
 /* Reads the configuration of 'revision' on 'arena', and takes its size off
  * '*budget'. Null when it is not kept, damaged, or larger than that. */

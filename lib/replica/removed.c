@@ -508,8 +508,8 @@ is_mentioned(struct mu_arena *arena, const char *xml, const char *id)
 
 /* Returns false if 'xml' must be parsed, but is damaged or exceeds the budget. */
 static bool
-configured_resources_drop(struct mu_arena *arena, struct mu_span xml, struct mu_removed *list,
-                          size_t *budget)
+configured_resources_drop(struct mu_arena *arena, const struct mu_state *state, struct mu_span xml,
+                          struct mu_removed *list, size_t *budget)
 {
     const char *text = mu_arena_strndup(arena, (const char *)xml.data, xml.size);
     const struct mu_config *config;
@@ -517,7 +517,7 @@ configured_resources_drop(struct mu_arena *arena, struct mu_span xml, struct mu_
     if (!MU_ANY(item, list->items, list->count, is_mentioned(arena, text, item->resource))) {
         return true;
     }
-    config = xml.size <= *budget ? mu_earlier_parse(arena, xml) : NULL;
+    config = xml.size <= *budget ? mu_earlier_parse(arena, state, xml) : NULL;
     if (!config) {
         return false;
     }
@@ -548,7 +548,7 @@ mu_removed_drop_configured_since(const struct mu_state *state, struct mu_removed
         if (!mu_revision_has_content(state, revision) ||
             (i + 1 < log->count &&
              mu_delta_apply(arena, xml, revision->delta, MU_CONFIG_SIZE_MAX, &xml) < 0) ||
-            !configured_resources_drop(arena, xml, foreign, &budget)) {
+            !configured_resources_drop(arena, state, xml, foreign, &budget)) {
             break;
         }
         is_covered = revision->index <= index;

@@ -415,6 +415,13 @@ struct mu_state_queue {
     uint32_t tail;
 };
 
+/* The revisions that a replica reads without their constraints; see node/crash_loop.h. */
+enum mu_state_omission {
+    MU_OMISSION_NONE,
+    MU_OMISSION_EARLIER,
+    MU_OMISSION_ALL,
+};
+
 struct mu_state {
     struct mu_arena *arena;   /* Rows and strings. */
     uint64_t position;        /* Messages applied since this state began. */
@@ -435,6 +442,7 @@ struct mu_state {
     /* The configuration: content, and its place in the history. */
     struct mu_span config_xml; /* A <configuration> element. */
     struct mu_digest config_digest; /* Of those bytes. */
+    enum mu_state_omission omission; /* It is local, and mu_state_decode() keeps it. */
     int64_t admin_epoch;
     int64_t config_epoch;      /* "epoch" of the CIB: counts changes. */
     uint64_t config_view_epoch; /* Epoch in which it was accepted. */

@@ -722,9 +722,11 @@ mu_state_decode(struct mu_state *state, struct mu_span bytes)
 {
     struct mu_reader reader;
     struct mu_archive archive = {.reader = &reader};
+    const enum mu_state_omission omission = state->omission;
     struct mu_span xml;
 
     mu_state_init(state, state->arena, state->config_arena);
+    state->omission = omission;
     archive.arena = state->arena;
     mu_reader_init(&reader, bytes);
     visit_state(&archive, state, false);
@@ -734,6 +736,7 @@ mu_state_decode(struct mu_state *state, struct mu_span bytes)
         !mu_revision_is_sound(&state->revisions, state->config_index) ||
         (xml.size > 0 && mu_state_set_config(state, xml, NULL) < 0)) {
         mu_state_init(state, state->arena, state->config_arena);
+        state->omission = omission;
         return -EBADMSG;
     }
     indexes_make(state);

@@ -29,6 +29,10 @@ mu_state_dump_encode(const struct mu_state *state, uint32_t coordinator,
     mu_writer_text(&writer, version);
     mu_writer_u32(&writer, coordinator);
     mu_writer_span(&writer, mu_state_encode(state, arena));
+    /* A command would fail on the same constraints as the daemon. */
+    if (state->omission != MU_OMISSION_NONE) {
+        mu_writer_u32(&writer, state->omission);
+    }
     return mu_writer_get(&writer);
 }
 
@@ -40,6 +44,7 @@ mu_state_dump_decode(struct mu_span bytes, const char *version,
     struct mu_reader reader;
     struct mu_span theirs;
     struct mu_span encoded;
+    uint32_t omission = MU_OMISSION_NONE;
 
     if (bytes.size < length || memcmp(bytes.data, MAGIC, length) != 0) {
         return -EBADMSG;
@@ -54,9 +59,14 @@ mu_state_dump_decode(struct mu_span bytes, const char *version,
     }
     *ret_coordinator = mu_reader_u32(&reader);
     encoded = mu_reader_span(&reader);
+    if (reader.size > 0) {
+        omission = mu_reader_u32(&reader);
+        reader.has_failed |= omission != MU_OMISSION_EARLIER && omission != MU_OMISSION_ALL;
+    }
     if (reader.has_failed || reader.size > 0) {
         return -EBADMSG;
     }
+    state->omission = (enum mu_state_omission)omission;
     return mu_state_decode(state, encoded);
 }
 

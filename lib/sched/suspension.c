@@ -33,6 +33,32 @@ attribute_find(const struct mu_snapshot *snapshot)
     return found ? found->value : NULL;
 }
 
+static const struct mu_diagnostic *
+unread_report(struct mu_arena *arena, const struct mu_status *status)
+{
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        const struct mu_status_node *node = &status->nodes[i];
+
+        if (!node->is_remote && node->is_member && node->is_process_up &&
+            mu_text_equal_or_null(
+                mu_pair_find(node->attributes, node->attributes_count, MU_SUSPENSION_ATTRIBUTE),
+                MU_SUSPENSION_UNREAD)) {
+            const struct mu_diagnostic cause = {
+                .code = MU_CODE_PLANNING,
+                .object = "cluster",
+                .message = mu_text_make(
+                    arena,
+                    "musterd on %s has failed repeatedly while loading the configuration, and has omitted the constraints",
+                    node->name),
+                .remedies.advice =
+                    "run \"muster rollback\", or delete the constraints that cause it; to try again without a change, run \"muster resource cleanup\""};
+
+            return mu_arena_copy(arena, &cause, sizeof(cause));
+        }
+    }
+    return NULL;
+}
+
 static bool
 omits_resources(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 {
@@ -46,8 +72,12 @@ const struct mu_diagnostic *
 mu_suspension_find_cause(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 {
     const bool is_published = attribute_find(snapshot) != NULL;
+    const struct mu_diagnostic *unread = unread_report(arena, snapshot->status);
     struct mu_diagnostic *cause;
 
+    if (unread) {
+        return unread;
+    }
     if (!is_published && snapshot->suspension == MU_SUSPENSION_NONE) {
         const struct mu_plan_estimate estimate = mu_plan_limit_estimate(arena, snapshot);
 

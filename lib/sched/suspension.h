@@ -14,8 +14,11 @@
 #include "sched/sched.h"
 
 /* The transient attribute with which a daemon publishes its suspension. Only that of the
- * coordinator has an effect. */
+ * coordinator has an effect, except with the value below. */
 #define MU_SUSPENSION_ATTRIBUTE "planning-suspended"
+
+/* The member has omitted the constraints, so it might run a plan differently from the others. */
+#define MU_SUSPENSION_UNREAD "constraints"
 
 /* Returns the value of the attribute, or null for MU_SUSPENSION_NONE. */
 const char *mu_suspension_format(enum mu_suspension suspension);
