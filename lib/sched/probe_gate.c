@@ -6,6 +6,7 @@
 #include "base/array.h"
 #include "base/panic.h"
 #include "base/vec.h"
+#include "sched/ties.h"
 
 struct gating {
     struct mu_arena *arena;
@@ -15,7 +16,7 @@ struct gating {
     uint32_t actions_count;
     uint32_t *gates;  /* Per resource that stands for others, and one for all:
                          the action that waits for their probes, or NONE. */
-    uint32_t *ties;   /* Per resource: its parent in the union-find forest. */
+    uint32_t *ties;   /* Per resource: see ties.h. */
     uint32_t *probes; /* Actions that are probes. */
     uint32_t probes_count;
     bool *is_before; /* Per action: a probe waits for it. */
@@ -51,61 +52,6 @@ is_disruptive(const struct mu_config *config, const struct mu_action *action)
            config->resources[action->primitive].remote_node == MU_CONFIG_NONE &&
            (action->task == MU_TASK_STOP || action->task == MU_TASK_DEMOTE ||
             action->task == MU_TASK_MIGRATE_TO);
-}
-
-static uint32_t
-component_find(struct gating *gating, uint32_t resource)
-{
-    while (gating->ties[resource] != resource) {
-        gating->ties[resource] = gating->ties[gating->ties[resource]];
-        resource = gating->ties[resource];
-    }
-    return resource;
-}
-
-static void
-components_join(struct gating *gating, uint32_t a, uint32_t b)
-{
-    if (a != MU_CONFIG_NONE && b != MU_CONFIG_NONE) {
-        gating->ties[component_find(gating, a)] = component_find(gating, b);
-    }
-}
-
-static void
-sets_join(struct gating *gating, const struct mu_config_set *sets, uint32_t sets_count)
-{
-    uint32_t first = MU_CONFIG_NONE;
-
-    for (uint32_t i = 0; i < sets_count; i++) {
-        for (uint32_t k = 0; k < sets[i].resources_count; k++) {
-            components_join(gating, sets[i].resources[k], first);
-            first = sets[i].resources[k];
-        }
-    }
-}
-
-/* Resources are tied by groups and by whatever places or orders one with
- * regard to another. */
-static void
-components_make(struct gating *gating)
-{
-    const struct mu_config *config = gating->snapshot->config;
-
-    gating->ties = mu_arena_new(gating->arena, uint32_t, config->resources_count + 1);
-    for (uint32_t i = 0; i < config->resources_count; i++) {
-        gating->ties[i] = i;
-    }
-    for (uint32_t i = 0; i < config->resources_count; i++) {
-        components_join(gating, i, config->resources[i].parent);
-    }
-    for (uint32_t i = 0; i < config->colocations_count; i++) {
-        components_join(gating, config->colocations[i].dependent, config->colocations[i].primary);
-        sets_join(gating, config->colocations[i].sets, config->colocations[i].sets_count);
-    }
-    for (uint32_t i = 0; i < config->orders_count; i++) {
-        components_join(gating, config->orders[i].first, config->orders[i].then);
-        sets_join(gating, config->orders[i].sets, config->orders[i].sets_count);
-    }
 }
 
 /* A gate opens when all probes of a kind have ended: one edge for each probe,
@@ -218,7 +164,7 @@ gate_action_ensure(struct gating *gating, uint32_t tie)
     for (uint32_t i = 0; i < gating->probes_count; i++) {
         const struct mu_action *probe = &gating->actions[gating->probes[i]];
 
-        if (tie == all || component_find(gating, probe->primitive) == tie) {
+        if (tie == all || gating->ties[probe->primitive] == tie) {
             *mu_vec_add(gating->arena, &after) = gating->probes[i];
         }
     }
@@ -236,7 +182,7 @@ action_order_after_gate(struct gating *gating, uint32_t index)
     bool waits_for_all = !is_action_unavoidable(gating, action) && has_restart(gating, action);
     uint32_t gate =
         gate_action_ensure(gating, waits_for_all ? gating->snapshot->config->resources_count
-                                                 : component_find(gating, action->primitive));
+                                                 : gating->ties[action->primitive]);
 
     for (uint32_t i = 0; i < action->after_count; i++) {
         after[i] = action->after[i];
@@ -269,13 +215,13 @@ urgent_probes_raise(struct gating *gating)
 
         if (action->kind == MU_ACTION_RESOURCE && action->primitive != MU_CONFIG_NONE &&
             action->task != MU_TASK_MONITOR && !gating->is_moved[action->primitive]) {
-            is_urgent[component_find(gating, action->primitive)] = true;
+            is_urgent[gating->ties[action->primitive]] = true;
         }
     }
     for (uint32_t i = 0; i < gating->probes_count; i++) {
         struct mu_action *probe = &gating->actions[gating->probes[i]];
 
-        probe->priority += is_urgent[component_find(gating, probe->primitive)] ? 1 : 0;
+        probe->priority += is_urgent[gating->ties[probe->primitive]] ? 1 : 0;
     }
 }
 
@@ -294,7 +240,7 @@ mu_probe_gate_defer_actions(struct mu_arena *arena, const struct mu_snapshot *sn
     if (gating.probes_count == 0 || !is_needed) {
         return plan;
     }
-    components_make(&gating);
+    gating.ties = mu_ties_find(arena, snapshot->config);
     gates_make(&gating);
     probe_predecessors_mark(&gating);
     gating.is_moved = mu_arena_new(arena, bool, snapshot->config->resources_count + 1);

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "sched/ties.h"
+
+static uint32_t
+component_find(uint32_t *ties, uint32_t resource)
+{
+    while (ties[resource] != resource) {
+        ties[resource] = ties[ties[resource]];
+        resource = ties[resource];
+    }
+    return resource;
+}
+
+static void
+components_join(uint32_t *ties, uint32_t a, uint32_t b)
+{
+    if (a != MU_CONFIG_NONE && b != MU_CONFIG_NONE) {
+        ties[component_find(ties, a)] = component_find(ties, b);
+    }
+}
+
+static void
+sets_join(uint32_t *ties, const struct mu_config_set *sets, uint32_t sets_count)
+{
+    uint32_t first = MU_CONFIG_NONE;
+
+    for (uint32_t i = 0; i < sets_count; i++) {
+        for (uint32_t k = 0; k < sets[i].resources_count; k++) {
+            components_join(ties, sets[i].resources[k], first);
+            first = sets[i].resources[k];
+        }
+    }
+}
+
+uint32_t *
+mu_ties_find(struct mu_arena *arena, const struct mu_config *config)
+{
+    uint32_t *ties = mu_arena_new(arena, uint32_t, config->resources_count + 1);
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        ties[i] = i;
+    }
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        components_join(ties, i, config->resources[i].parent);
+    }
+    for (uint32_t i = 0; i < config->colocations_count; i++) {
+        components_join(ties, config->colocations[i].dependent, config->colocations[i].primary);
+        sets_join(ties, config->colocations[i].sets, config->colocations[i].sets_count);
+    }
+    for (uint32_t i = 0; i < config->orders_count; i++) {
+        components_join(ties, config->orders[i].first, config->orders[i].then);
+        sets_join(ties, config->orders[i].sets, config->orders[i].sets_count);
+    }
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        ties[i] = component_find(ties, i);
+    }
+    return ties;
+}
