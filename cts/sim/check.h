@@ -103,9 +103,9 @@ struct mu_check_verdict { /* Of the newest crash that the verdict tolerated. */
 enum mu_check_preview_result {
     MU_CHECK_PREVIEW_HARMLESS,   /* No disruption was previewed, and none happened. */
     MU_CHECK_PREVIEW_DISRUPTIVE, /* Exactly the previewed disruptions happened. */
-    MU_CHECK_PREVIEW_RACE_EXACT, /* It stated a dependence on timing, but was exact. */
-    MU_CHECK_PREVIEW_RACE_LOST,  /* It stated a dependence on timing, and differed. */
-    MU_CHECK_PREVIEW_OVERTAKEN,  /* A fault, a timer or an agent's change intervened. */
+    MU_CHECK_PREVIEW_RACE_EXACT, /* More was possible, but the planned ones happened. */
+    MU_CHECK_PREVIEW_RACE_LOST,  /* Other possible ones happened. */
+    MU_CHECK_PREVIEW_OVERTAKEN,  /* A fault or a timer has changed the outcome. */
     MU_CHECK_PREVIEW_RESULTS,
 };
 
@@ -230,7 +230,7 @@ void mu_check_preview_begin(struct mu_sim *sim);
 /* An agent on 'node' is asked for an operation. */
 void mu_check_preview_exec(struct mu_sim *sim, const char *node,
                            const struct mu_exec_request *request);
-/* An agent is missing, or changes its promotion score. */
+/* An agent is missing. */
 void mu_check_preview_note_interference(struct mu_sim *sim);
 /* Powers on the remote node that an earlier stage has destroyed. Returns false if there is none. */
 bool mu_check_preview_repair(struct mu_sim *sim);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Invariant D1: a change that meets no fault causes exactly the disruptions of its preview.
+/* Invariant D1: a change that meets no fault causes all the certain disruptions of its
+ * preview, and none that the preview does not list.
  *
  * A cluster that has recovered gets one change after another. Each is previewed on a dump of the
  * state, and compared with what the agents are asked to do until the cluster is idle again.
- * Only fencings must match if the preview states that it depends on timing, or if a timer, a
- * missing agent or an agent's change of its promotion score intervenes. */
+ * Only fencings must match if an agent is missing, or if a timer has changed one of the plans. */
 
 #include <string.h>
 
@@ -12,8 +12,8 @@
 #include "base/panic.h"
 #include "cts/sim/sim.h"
 #include "replica/state_dump.h"
-#include "review/caveat.h"
 #include "review/review.h"
+#include "sched/sched.h"
 
 enum { CHANGES_COUNT = 8, POLL_US = 250000, CALM_US = 2500000 };
 
@@ -21,6 +21,8 @@ struct entry {
     const char *text; /* Such as "stop p1 on n2". */
     bool is_fencing;
     int32_t previewed;
+    int32_t certain;  /* Of those that were previewed. */
+    bool is_possible; /* It may happen any number of times. */
     int32_t observed;
 };
 
@@ -30,12 +32,23 @@ struct mu_check_preview {
     const struct mu_sim_request *request; /* Null before the first change. */
     MU_VEC(struct entry) entries;
     bool is_refusal_previewed;
-    bool depends_on_timing; /* The preview has stated that. */
-    bool is_overtaken;
-    int64_t valid_us; /* From then on, a rule or a timer changes the plan. */
+    struct mu_arena *arena;            /* It holds the preview of the current change. */
+    const struct mu_plan_chain *chain; /* Null after a refusal. */
+    mu_disruptions possible;           /* Those on any node. */
+    bool has_fault;
     int64_t asked_us;
     int64_t busy_us; /* When the cluster was last seen at work. */
 };
+
+static bool
+is_possible(const struct mu_check_preview *self, const char *kind, const char *resource)
+{
+    const char *id = mu_arena_strndup(self->arena, resource, strcspn(resource, ":"));
+
+    return MU_ANY(one, self->possible.items, self->possible.count,
+                  strcmp(mu_outcome_disruption_name(one->kind), kind) == 0 &&
+                      strcmp(one->resource, id) == 0);
+}
 
 static struct entry *
 find_entry(struct mu_sim *sim, const char *kind, const char *resource, const char *node)
@@ -48,7 +61,9 @@ find_entry(struct mu_sim *sim, const char *kind, const char *resource, const cha
 
     if (!entry) {
         entry = mu_vec_add(&sim->world.arena, &self->entries);
-        *entry = (struct entry){.text = text, .is_fencing = !resource};
+        *entry = (struct entry){.text = text,
+                                .is_fencing = !resource,
+                                .is_possible = resource && is_possible(self, kind, resource)};
     }
     return entry;
 }
@@ -75,30 +90,41 @@ void
 mu_check_preview_note_interference(struct mu_sim *sim)
 {
     if (sim->checks.preview) {
-        sim->checks.preview->is_overtaken = true;
+        sim->checks.preview->has_fault = true;
     }
+}
+
+static void
+record_entry(struct mu_sim *sim, const char *kind, const struct mu_disruption *one)
+{
+    struct entry *entry = find_entry(sim, kind, one->resource, one->node);
+
+    entry->previewed++;
+    entry->certain += one->is_possible ? 0 : 1;
+    mu_sim_story_tell(sim, 0, "preview: %s%s", one->is_possible ? "possibly " : "", entry->text);
 }
 
 static void
 record_disruptions(struct mu_sim *sim, struct mu_review_outcome *outcome)
 {
-    const mu_disruptions list = mu_outcome_list_disruptions(outcome);
+    struct mu_check_preview *self = sim->checks.preview;
+    mu_disruptions list = mu_outcome_list_disruptions(outcome);
 
+    /* A possible fencing needs a fault, and a connection has no agent that could be observed. */
+    MU_KEEP_IF(one, list.items, list.count,
+               one->resource ? mu_sim_remote_find_machine(sim, one->resource) == UINT32_MAX
+                             : !one->is_possible);
+    while (list.count > 0 && !list.items[list.count - 1].node) {
+        const struct mu_disruption *one = &list.items[--list.count];
+
+        *mu_vec_add(self->arena, &self->possible) = *one;
+        mu_sim_story_tell(sim, 0, "preview: possibly %s %s on any node",
+                          mu_outcome_disruption_name(one->kind), one->resource);
+    }
     for (size_t i = 0; i < list.count; i++) {
-        const struct mu_disruption *one = &list.items[i];
-        struct entry *entry;
-
-        /* A possible fencing needs a fault, and a connection has no agent that could be observed.
-         */
-        if (one->kind == MU_DISRUPTION_POSSIBLE_FENCE ||
-            (one->resource && mu_sim_remote_find_machine(sim, one->resource) != UINT32_MAX)) {
-            continue;
-        }
-        entry = find_entry(sim, mu_outcome_disruption_name(one->kind), one->resource, one->node);
-        entry->previewed++;
-        mu_sim_story_tell(sim, 0, "preview: %s", entry->text);
-        if (one->kind == MU_DISRUPTION_MIGRATE) {
-            find_entry(sim, "stop", one->resource, one->node)->previewed++;
+        record_entry(sim, mu_outcome_disruption_name(list.items[i].kind), &list.items[i]);
+        if (list.items[i].kind == MU_DISRUPTION_MIGRATE) {
+            record_entry(sim, "stop", &list.items[i]);
         }
     }
 }
@@ -107,7 +133,7 @@ static void
 preview_request(struct mu_sim *sim, uint32_t node, const struct mu_request *request)
 {
     struct mu_check_preview *self = sim->checks.preview;
-    struct mu_arena *arena = &sim->checks.scratch;
+    struct mu_arena *arena = self->arena;
     uint32_t coordinator = mu_core_get_coordinator(sim->nodes[node].core);
     int64_t wall_ms = mu_sim_node_wall_ms(sim, coordinator);
     struct mu_review review = {.arena = arena, .host.now_ms = wall_ms};
@@ -127,17 +153,13 @@ preview_request(struct mu_sim *sim, uint32_t node, const struct mu_request *requ
     outcome = review.outcome;
     if (!self->is_refusal_previewed) {
         const mu_review_findings findings = mu_review_run(&review);
-        int64_t change_ms = mu_outcome_get_plan(outcome)->next_change_ms;
 
         if (review.obstacle || mu_review_find_objection(&findings)) {
             mu_sim_fail(sim, "the review has not passed a valid change: %s",
                         findings.items[findings.count - 1].diagnostic.message);
         }
         record_disruptions(sim, outcome);
-        self->depends_on_timing = mu_caveat_depends_on_timing(outcome);
-        if (change_ms != INT64_MAX) {
-            self->valid_us = sim->world.now_us + (change_ms - wall_ms) * 1000;
-        }
+        self->chain = outcome->chain;
     }
 }
 
@@ -173,27 +195,69 @@ draw_request(struct mu_sim *sim)
                                .xml = sim->configs.versions[version - 1].xml};
 }
 
+static bool
+is_same_action(const struct mu_action *left, const struct mu_action *right)
+{
+    return left->task == right->task && left->node == right->node &&
+           left->primitive == right->primitive;
+}
+
+/* Returns whether the time that the change has taken gives 'step' another plan. */
+static bool
+is_changed_by_timer(const struct mu_check_preview *self, const struct mu_plan_step *step)
+{
+    struct mu_snapshot later = *step->snapshot;
+    const struct mu_plan *old;
+    const struct mu_plan *new;
+
+    later.now_ms += (self->busy_us + CALM_US - self->asked_us) / 1000;
+    if (later.now_ms < step->plan->next_change_ms) {
+        return false;
+    }
+    old = mu_sched_plan(self->arena, step->snapshot, 0);
+    new = mu_sched_plan(self->arena, &later, 0);
+    return old->actions_count != new->actions_count ||
+           MU_ANY(one, old->actions, old->actions_count,
+                  !is_same_action(one, &new->actions[one - old->actions]));
+}
+
+static bool
+is_overtaken(const struct mu_check_preview *self)
+{
+    return self->has_fault || (self->chain && MU_ANY(step, self->chain->steps, self->chain->count,
+                                                     is_changed_by_timer(self, step)));
+}
+
+static bool
+is_violated(const struct entry *entry)
+{
+    return entry->observed < entry->certain ||
+           (entry->observed > entry->previewed && !entry->is_possible);
+}
+
 static void
 compare_disruptions(struct mu_sim *sim)
 {
     const struct mu_check_preview *self = sim->checks.preview;
     const struct entry *wrong =
         MU_FIND(one, self->entries.items, self->entries.count, one->previewed != one->observed);
-    const struct entry *violation = MU_FIND(one, self->entries.items, self->entries.count,
-                                            one->is_fencing && one->previewed != one->observed);
+    const struct entry *fencing =
+        MU_FIND(one, self->entries.items, self->entries.count, one->is_fencing && is_violated(one));
+    const struct entry *violation =
+        MU_FIND(one, self->entries.items, self->entries.count, is_violated(one));
 
     if (self->is_refusal_previewed != (self->request->state == MU_SIM_REQUEST_REFUSED)) {
         mu_sim_fail(sim, "D1: only the %s has refused the change",
                     self->is_refusal_previewed ? "preview" : "cluster");
     }
-    if (self->is_overtaken || self->busy_us + POLL_US >= self->valid_us) {
+    if (violation && is_overtaken(self)) {
         sim->checks.previews[MU_CHECK_PREVIEW_OVERTAKEN]++;
-    } else if (self->depends_on_timing) {
+        violation = fencing;
+    } else if (self->possible.count > 0) {
         sim->checks.previews[wrong ? MU_CHECK_PREVIEW_RACE_LOST : MU_CHECK_PREVIEW_RACE_EXACT]++;
     } else {
         sim->checks.previews[self->entries.count > 0 ? MU_CHECK_PREVIEW_DISRUPTIVE
                                                      : MU_CHECK_PREVIEW_HARMLESS]++;
-        violation = wrong;
     }
     if (violation) {
         mu_sim_fail(sim, "D1: \"%s\" was previewed %d times, and happened %d times",
@@ -209,7 +273,7 @@ begin_change(struct mu_sim *sim, uint32_t node)
 
     *self = (struct mu_check_preview){.prng = self->prng,
                                       .changes_count = self->changes_count + 1,
-                                      .valid_us = INT64_MAX,
+                                      .arena = self->arena,
                                       .asked_us = sim->world.now_us,
                                       .busy_us = sim->world.now_us};
     if (event.request.type == MU_REQUEST_CONFIG) {
@@ -252,6 +316,7 @@ mu_check_preview_begin(struct mu_sim *sim)
 
     mu_sim_feature_init_prng(&self->prng, sim->options.seed, MU_SIM_PREVIEW);
     self->asked_us = sim->world.now_us;
+    self->arena = mu_arena_new_child(&sim->world.arena, sim->checks.scratch.size_max);
     sim->checks.preview = self;
     mu_sim_world_after(&sim->world, 0, (struct mu_sim_event){.handler = on_poll});
 }

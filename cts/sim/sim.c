@@ -512,8 +512,8 @@ report_previews(void)
     uint32_t disruptive = counts[MU_CHECK_PREVIEW_DISRUPTIVE];
 
     printf("previews: %" PRIu32 " compared, of which %" PRIu32 " had disruptions; %" PRIu32
-           " depended on timing, of which %" PRIu32 " differed; %" PRIu32
-           " met a fault, a timer or a new promotion score\n",
+           " more listed possible ones, of which %" PRIu32 " left the plan; %" PRIu32
+           " were changed by a fault or a timer\n",
            counts[MU_CHECK_PREVIEW_HARMLESS] + disruptive, disruptive,
            counts[MU_CHECK_PREVIEW_RACE_EXACT] + counts[MU_CHECK_PREVIEW_RACE_LOST],
            counts[MU_CHECK_PREVIEW_RACE_LOST], counts[MU_CHECK_PREVIEW_OVERTAKEN]);

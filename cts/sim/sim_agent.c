@@ -593,9 +593,6 @@ say_score(struct mu_sim *sim, const struct mu_sim_op *op, int32_t rc)
         mu_sim_client_score(sim, op->node, sim->agents.names[op->resource],
                             is_stop ? 0 : score);
     }
-    if (score > 0 && (is_stop || is_named(op, "start"))) {
-        mu_check_preview_note_interference(sim);
-    }
 }
 
 static void

@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/review_json.h"
+#include "base/field.h"
 #include "base/panic.h"
 #include "base/text.h"
 #include "cts/sim/sim.h"
@@ -468,6 +470,67 @@ START_TEST(older_file_with_postgresql)
 }
 END_TEST
 
+/* Returns a line for each disruption in the preview of 'request' after 'delay_ms'. */
+static const char *
+list_disruptions(struct mu_request request, int64_t delay_ms, bool *ret_has_retry)
+{
+    struct picture *picture = picture_take();
+    struct mu_review_outcome *outcome =
+        mu_outcome_apply(&picture->state, &request, picture->coordinator,
+                         mu_sim_node_wall_ms(sim, ASKED) + delay_ms, &arena);
+    json_auto_t *all = mu_review_json_write_disruptions(outcome, NULL);
+    const char *text = "\n";
+
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        const json_t *one = json_array_get(all, i);
+
+        text =
+            mu_text_make(&arena, "%s%s %s %s\n", text, mu_field_text(one, "kind"),
+                         mu_field_text(one, "resource"), mu_field_text_or(one, "node", "anywhere"));
+    }
+    *ret_has_retry = outcome->chain->has_due_retry;
+    picture_drop(picture);
+    return text;
+}
+
+START_TEST(only_a_race_makes_disruptions_possible)
+{
+    const struct mu_request standby = {
+        .type = MU_REQUEST_ATTRIBUTE, .node = "n2", .name = "standby", .value = "on"};
+    const struct mu_request add = {.type = MU_REQUEST_CONFIG, .xml = config_read("promoted.xml")};
+    bool has_retry;
+    const char *text = list_disruptions(standby, 0, &has_retry);
+
+    ck_assert_msg(strstr(text, "\nstop web n2\n") && !strstr(text, "possible"), "%s", text);
+    text = list_disruptions(add, 0, &has_retry);
+    ck_assert_msg(strstr(text, "\npossible-promote database anywhere\n"), "%s", text);
+}
+END_TEST
+
+START_TEST(due_retry)
+{
+    const struct mu_request other = {
+        .type = MU_REQUEST_ATTRIBUTE, .node = "n2", .name = "color", .value = "red"};
+    struct mu_span xml = add_attribute(config_read("remote-removed.xml"), "Work", "meta_attributes",
+                                       "failure-backoff", "200s");
+    bool has_retry;
+
+    xml = replace(
+        xml, "<nvpair id=\"pair\"",
+        "<nvpair id=\"once\" name=\"migration-threshold\" value=\"1\"/><nvpair id=\"pair\"");
+    configure(xml);
+    for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
+        make_for_real(&(struct mu_request){
+            .type = MU_REQUEST_FAIL, .resource = "s0", .node = sim->nodes[node].name});
+        mu_sim_run_until(sim, sim->world.now_us + 1000000);
+    }
+    (void)list_disruptions(other, 0, &has_retry);
+    ck_assert(!has_retry);
+    (void)list_disruptions(other, 3600000, &has_retry);
+    ck_assert(has_retry);
+}
+END_TEST
+
 /* The runs that have started on the picture begin where it says. */
 static void
 check_runs(const struct mu_jobs *foretold)
@@ -596,6 +659,8 @@ main(void)
     tcase_add_test(tcase, older_file_with_a_released_resource);
     tcase_add_test(tcase, older_file_with_postgresql);
     tcase_add_test(tcase, score_that_goes_with_the_role);
+    tcase_add_test(tcase, only_a_race_makes_disruptions_possible);
+    tcase_add_test(tcase, due_retry);
     tcase_add_test(tcase, jobs);
     tcase_add_test(tcase, bound_jobs_stop_before_their_resource);
     suite_add_tcase(suite, tcase);

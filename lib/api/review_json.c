@@ -124,10 +124,10 @@ mu_review_json_write_disruptions(struct mu_review_outcome *outcome, const struct
         const bool is_hidden = resource && !mu_text_equal(resource, one->resource);
 
         (void)json_array_append_new(
-            all,
-            json_pack("{s:s, s:s, s:s?}", "kind", mu_outcome_disruption_name(one->kind), "node",
-                      is_hidden ? resource : text_mask(view, outcome->arena, one->node), "resource",
-                      resource));
+            all, json_pack("{s:s+, s:s?, s:s?}", "kind", one->is_possible ? "possible-" : "",
+                           mu_outcome_disruption_name(one->kind), "node",
+                           is_hidden ? resource : text_mask(view, outcome->arena, one->node),
+                           "resource", resource));
     }
     return all;
 }

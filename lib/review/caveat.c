@@ -7,8 +7,8 @@
 #include "model/lookup.h"
 #include "replica/earlier.h"
 #include "replica/safety.h"
+#include "review/race.h"
 #include "review/rule.h"
-#include "sched/intent.h"
 
 static bool
 is_postgresql(const struct mu_config_resource *resource)
@@ -196,65 +196,36 @@ list_unscored(struct mu_review_outcome *outcome)
 }
 
 static bool
-places_resource(const struct mu_action *action)
-{
-    return action->kind == MU_ACTION_RESOURCE &&
-           (action->task == MU_TASK_START || action->task == MU_TASK_PROMOTE ||
-            action->task == MU_TASK_MIGRATE_TO);
-}
-
-/* A remote node that connects, or whose connection is removed, changes the set of nodes. */
-static bool
-changes_nodes(const struct mu_action *action)
-{
-    return action->kind == MU_ACTION_RESOURCE &&
-           mu_text_equal_or_null(action->agent.type, "remote") &&
-           (action->task == MU_TASK_START ||
-            (action->task == MU_TASK_STOP && action->primitive == MU_PLAN_NONE));
-}
-
-/* A move ends as soon as its own resource has arrived. */
-static bool
-outlasts_move(const struct mu_config *config, const struct mu_overrides *overrides,
-              const struct mu_action *action)
-{
-    return MU_ANY(one, overrides->items, overrides->count,
-                  one->is_once && one->role != MU_ROLE_PROMOTED &&
-                      !mu_intent_is_descendant(config, action->primitive, one->resource));
-}
-
-static bool
-is_interrupted(struct mu_arena *arena, const struct mu_plan_step *step)
-{
-    const struct mu_config *config = step->snapshot->config;
-    const struct mu_overrides overrides = mu_override_list(arena, config);
-    const struct mu_plan *plan = step->expected;
-    const struct mu_action *event =
-        MU_FIND(one, plan->actions, plan->actions_count, changes_nodes(one));
-
-    return MU_ANY(one, plan->actions, plan->actions_count,
-                  places_resource(one) &&
-                      ((event && one != event) || outlasts_move(config, &overrides, one)));
-}
-
-static bool
-is_any_interrupted(struct mu_arena *arena, const struct mu_plan_chain *chain)
-{
-    return MU_ANY(step, chain->steps, chain->count, is_interrupted(arena, step));
-}
-
-static bool
 has_retry(const struct mu_plan_chain *chain)
 {
     return MU_ANY(step, chain->steps, chain->count, step->expected != step->plan);
 }
 
-bool
-mu_caveat_depends_on_timing(struct mu_review_outcome *outcome)
+static void
+add_undecided(const struct mu_review_outcome *outcome, mu_caveats *list)
 {
-    const struct mu_plan_chain *chain = mu_outcome_get_chain(outcome);
+    enum { NAMES_MAX = 8 };
+    const struct mu_config *config = outcome->after->config;
+    const struct mu_race race = mu_race_find(outcome->arena, outcome->chain, outcome->applied);
+    struct mu_text_buffer names;
+    unsigned count = 0;
 
-    return has_retry(chain) || is_any_interrupted(outcome->arena, chain);
+    mu_text_buffer_init(&names, outcome->arena);
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        if (race.is_undecided[i] && count++ < NAMES_MAX) {
+            mu_text_buffer_add(&names, "%s%s", count > 1 ? ", " : "", config->resources[i].id);
+        }
+    }
+    if (count > NAMES_MAX) {
+        mu_text_buffer_add(&names, " and %u more", count - NAMES_MAX);
+    }
+    if (count > 0) {
+        *mu_vec_add(outcome->arena, list) =
+            mu_text_make(outcome->arena,
+                         "the cluster plans again while these actions run; depending on how the "
+                         "agents answer, it can choose other nodes or roles for %s",
+                         names.data);
+    }
 }
 
 mu_caveats
@@ -278,10 +249,7 @@ mu_caveat_list_limits(struct mu_review_outcome *outcome)
         *mu_vec_add(arena, &list) = "this preview assumes that the remote nodes whose last "
                                     "connection has failed stay unreachable";
     }
-    if (is_any_interrupted(arena, outcome->chain)) {
-        *mu_vec_add(arena, &list) = "the cluster plans again while these actions run, and can then "
-                                    "choose differently between nodes with equal scores";
-    }
+    add_undecided(outcome, &list);
     for (size_t i = 0; i < unscored.count; i++) {
         *mu_vec_add(arena, &list) = mu_text_make(
             arena, "a promotion of resource \"%s\" can follow when its agent sets a score",

@@ -15,10 +15,6 @@ typedef MU_VEC(const char *) mu_caveats;
  * 'state'. */
 mu_caveats mu_caveat_list_warnings(const struct mu_review_outcome *outcome);
 
-/* Returns whether an event, such as the connection of a remote node, makes the cluster plan again
- * in the middle of a plan. The choice between equal nodes then depends on the timing. */
-bool mu_caveat_depends_on_timing(struct mu_review_outcome *outcome);
-
 /* Lists the reasons why the plans might be incomplete. */
 mu_caveats mu_caveat_list_limits(struct mu_review_outcome *outcome);
 

@@ -6,11 +6,14 @@
 #include "base/array.h"
 #include "base/index.h"
 #include "base/text.h"
+#include "base/value.h"
+#include "model/lookup.h"
 #include "model/params.h"
 #include "model/remote_salt.h"
 #include "replica/remotes.h"
 #include "replica/safety.h"
 #include "replica/state_dump.h"
+#include "review/race.h"
 #include "sched/sched.h"
 
 /* The history shows the state if its newest operation has succeeded. */
@@ -167,7 +170,8 @@ list_fencings(struct mu_review_outcome *outcome, const struct mu_state *state)
 
         if (risk) {
             *mu_vec_add(outcome->arena, &outcome->fencings) = (struct mu_disruption){
-                .kind = MU_DISRUPTION_POSSIBLE_FENCE,
+                .kind = MU_DISRUPTION_FENCE,
+                .is_possible = true,
                 .node = name,
                 .primitive = MU_CONFIG_NONE,
                 .warning =
@@ -249,11 +253,13 @@ static bool
 has_fencing(const mu_disruptions *list, const char *node)
 {
     return MU_ANY(one, list->items, list->count,
-                  one->kind == MU_DISRUPTION_FENCE && strcmp(one->node, node) == 0);
+                  one->kind == MU_DISRUPTION_FENCE && !one->is_possible &&
+                      strcmp(one->node, node) == 0);
 }
 
 static void
-add_disruptions(struct mu_arena *arena, const struct mu_plan_step *step, mu_disruptions *list)
+add_disruptions(struct mu_arena *arena, const struct mu_race *race, const struct mu_plan_step *step,
+                mu_disruptions *list)
 {
     const struct mu_plan *plan = step->expected;
     struct mu_index migrated;
@@ -278,6 +284,7 @@ add_disruptions(struct mu_arena *arena, const struct mu_plan_step *step, mu_disr
         if (one.kind != MU_DISRUPTION_FENCE) {
             one.resource = action->op.resource;
             one.primitive = action->primitive;
+            one.is_possible = !mu_race_is_certain(race, step, action);
         } else if (has_fencing(list, one.node)) {
             continue;
         }
@@ -285,17 +292,50 @@ add_disruptions(struct mu_arena *arena, const struct mu_plan_step *step, mu_disr
     }
 }
 
+static void
+add_possible(const struct mu_review_outcome *outcome, uint32_t primitive, mu_disruptions *list)
+{
+    const struct mu_config *config = outcome->after->config;
+    const struct mu_config_resource *resource = &config->resources[primitive];
+    const int64_t now_ms = outcome->after->now_ms;
+    const bool is_promotable = mu_params_is_promotable(config, primitive, now_ms);
+    const bool is_possible[] = {
+        [MU_DISRUPTION_STOP] = true,
+        [MU_DISRUPTION_DEMOTE] = is_promotable,
+        [MU_DISRUPTION_PROMOTE] = is_promotable,
+        [MU_DISRUPTION_MIGRATE] =
+            mu_value_bool(mu_lookup_meta(config, primitive, now_ms, "allow-migrate"),
+                          resource->remote_node != MU_CONFIG_NONE),
+    };
+
+    for (size_t kind = 0; kind < MU_COUNT(is_possible); kind++) {
+        if (is_possible[kind]) {
+            *mu_vec_add(outcome->arena, list) =
+                (struct mu_disruption){.kind = (enum mu_disruption_kind)kind,
+                                       .is_possible = true,
+                                       .resource = resource->id,
+                                       .primitive = primitive};
+        }
+    }
+}
+
 mu_disruptions
 mu_outcome_list_disruptions(struct mu_review_outcome *outcome)
 {
     const struct mu_plan_chain *chain = mu_outcome_get_chain(outcome);
+    const struct mu_race race = mu_race_find(outcome->arena, chain, outcome->applied);
     mu_disruptions list = {0};
 
     for (size_t i = 0; i < outcome->fencings.count; i++) {
         *mu_vec_add(outcome->arena, &list) = outcome->fencings.items[i];
     }
     for (uint32_t i = 0; i < chain->count; i++) {
-        add_disruptions(outcome->arena, &chain->steps[i], &list);
+        add_disruptions(outcome->arena, &race, &chain->steps[i], &list);
+    }
+    for (uint32_t i = 0; i < outcome->after->config->resources_count; i++) {
+        if (race.is_undecided[i]) {
+            add_possible(outcome, i, &list);
+        }
     }
     return list;
 }
@@ -304,9 +344,9 @@ const char *
 mu_outcome_disruption_name(enum mu_disruption_kind kind)
 {
     static const char *const names[] = {
-        [MU_DISRUPTION_FENCE] = "fence",     [MU_DISRUPTION_POSSIBLE_FENCE] = "possible-fence",
-        [MU_DISRUPTION_STOP] = "stop",       [MU_DISRUPTION_DEMOTE] = "demote",
-        [MU_DISRUPTION_PROMOTE] = "promote", [MU_DISRUPTION_MIGRATE] = "migrate",
+        [MU_DISRUPTION_FENCE] = "fence",     [MU_DISRUPTION_STOP] = "stop",
+        [MU_DISRUPTION_DEMOTE] = "demote",   [MU_DISRUPTION_PROMOTE] = "promote",
+        [MU_DISRUPTION_MIGRATE] = "migrate",
     };
 
     return names[kind];

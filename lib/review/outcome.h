@@ -6,8 +6,8 @@
  *
  * Plans are made on demand, and at most once. They include what is due without the request.
  *
- * Invariant: if no fault and no other change intervenes, the cluster causes exactly the listed
- * disruptions, within the limits of caveat.h (checked by cts/sim/check_preview.c). */
+ * Invariant: if no fault and no other change intervenes, the cluster causes every disruption that
+ * is listed as certain, and none that is not listed (checked by cts/sim/check_preview.c). */
 
 #include "base/vec.h"
 #include "replica/request.h"
@@ -16,9 +16,8 @@
 struct mu_state;
 
 enum mu_disruption_kind {
-    MU_DISRUPTION_FENCE,          /* It implies the stop of all that runs on the node. */
-    MU_DISRUPTION_POSSIBLE_FENCE, /* The node is fenced unless it answers. */
-    MU_DISRUPTION_STOP,           /* The stop that completes a live migration is not listed. */
+    MU_DISRUPTION_FENCE, /* It implies the stop of all that runs on the node. */
+    MU_DISRUPTION_STOP,  /* The stop that completes a live migration is not listed. */
     MU_DISRUPTION_DEMOTE,
     MU_DISRUPTION_PROMOTE,
     MU_DISRUPTION_MIGRATE, /* A live migration away from the node. */
@@ -26,7 +25,8 @@ enum mu_disruption_kind {
 
 struct mu_disruption {
     enum mu_disruption_kind kind;
-    const char *node;
+    bool is_possible;     /* It depends on a race (race.h), or on whether the node answers. */
+    const char *node;     /* Null if it is possible on any node, also repeatedly. */
     const char *resource; /* The history ID; null for a fencing. */
     uint32_t primitive;   /* An index into the resources of 'after', or MU_CONFIG_NONE. */
     const char *warning;  /* For a possible fencing: its condition and remedy. */
@@ -66,10 +66,11 @@ const struct mu_plan *mu_outcome_get_plan(struct mu_review_outcome *outcome);
 /* Returns all plans until the cluster is idle, which takes at least one more plan. */
 const struct mu_plan_chain *mu_outcome_get_chain(struct mu_review_outcome *outcome);
 
-/* Lists 'fencings' and the disruptions of all plans, except operations that are in flight. */
+/* Lists 'fencings' and the disruptions of all plans, except operations that are in flight.
+ * What is possible beyond the plans comes last. */
 mu_disruptions mu_outcome_list_disruptions(struct mu_review_outcome *outcome);
 
-/* Returns "fence", "possible-fence", "stop", "demote", "promote" or "migrate". */
+/* Returns "fence", "stop", "demote", "promote" or "migrate". */
 const char *mu_outcome_disruption_name(enum mu_disruption_kind kind);
 
 /* Returns whether the request has released 'op', a pending operation of 'applied'. */

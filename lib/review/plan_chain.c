@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "review/plan_chain.h"
 
+#include "base/array.h"
 #include "doc/doc.h"
 #include "explain/annotate.h"
 #include "sched/inject_plan.h"
@@ -62,7 +63,6 @@ drop_retries(struct mu_arena *arena, const struct mu_plan_step *step)
 static struct mu_plan_step
 plan_step(const struct builder *builder, const struct mu_snapshot *snapshot, unsigned flags)
 {
-    flags |= MU_SCHED_AHEAD;
     return (struct mu_plan_step){.snapshot = snapshot,
                                  .plan = builder->has_reasons
                                              ? mu_annotate_plan(builder->arena, snapshot, flags)
@@ -77,7 +77,7 @@ run_step(const struct builder *builder, const struct mu_plan_step *step)
     for (uint32_t i = 0; step->expected != step->plan && i < next->status->nodes_count; i++) {
         next->status->nodes[i].is_reconnect_delayed |= is_unreachable(&next->status->nodes[i]);
     }
-    return plan_step(builder, next, MU_SCHED_IDLE);
+    return plan_step(builder, next, MU_SCHED_AHEAD | MU_SCHED_IDLE);
 }
 
 static bool
@@ -116,9 +116,32 @@ end_intentions(struct builder *builder, struct mu_plan_step *step)
         return false;
     }
     *next->config->zone = *step->snapshot->config->zone;
-    *step = plan_step(builder, next, 0);
+    *step = plan_step(builder, next, MU_SCHED_AHEAD);
     step->is_reverted = true;
     return true;
+}
+
+static bool
+has_fail_count(const struct mu_status_node *node)
+{
+    struct mu_failcount_key key;
+
+    return MU_ANY(one, node->attributes, node->attributes_count,
+                  mu_failcount_parse_name(one->name, &key));
+}
+
+/* Replaces the idle 'step' if a retry is due, which MU_SCHED_AHEAD omits. Returns whether it did.
+ */
+static bool
+plan_due_retry(const struct builder *builder, struct mu_plan_step *step)
+{
+    const struct mu_status *status = step->snapshot->status;
+
+    if (!MU_ANY(node, status->nodes, status->nodes_count, has_fail_count(node))) {
+        return false;
+    }
+    *step = plan_step(builder, step->snapshot, MU_SCHED_IDLE);
+    return !mu_plan_is_empty(step->plan);
 }
 
 const struct mu_plan_chain *
@@ -138,6 +161,10 @@ mu_plan_chain_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
             step = run_step(&builder, &step);
         }
         has_next |= end_intentions(&builder, &step);
+        if (!has_next && !chain->has_due_retry) {
+            chain->has_due_retry = plan_due_retry(&builder, &step);
+            has_next = chain->has_due_retry;
+        }
     }
     chain->is_truncated = has_next;
     mu_doc_free(builder.doc);

@@ -25,6 +25,7 @@ struct mu_plan_step {
 struct mu_plan_chain {
     struct mu_plan_step steps[MU_PLAN_CHAIN_STEPS_MAX];
     uint32_t count;
+    bool has_due_retry; /* A step retries a resource whose failure-backoff is over. */
     bool is_truncated; /* More plans follow. Otherwise the last step is that of the idle cluster. */
 };
 

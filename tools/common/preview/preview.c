@@ -857,7 +857,7 @@ show_daemon_disruptions(const struct mu_cib_edit *edit)
 
         mu_text_buffer_add(&text, "  %s %s%s%s\n", mu_field_text_or(one, "kind", ""),
                            resource ? resource : "", resource ? " on " : "",
-                           mu_field_text_or(one, "node", ""));
+                           mu_field_text_or(one, "node", "any node"));
     }
     mu_output_print(text.data);
     return MU_TOOL_OK;

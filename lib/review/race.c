@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "review/race.h"
+
+#include "base/array.h"
+#include "base/text.h"
+#include "explain/annotate.h"
+#include "model/lookup.h"
+#include "model/params.h"
+#include "sched/inject_plan.h"
+#include "sched/intent.h"
+#include "sched/ties.h"
+
+struct search {
+    struct mu_arena *arena;
+    const struct mu_config *config;
+    const uint32_t *components; /* Per resource. */
+    bool *is_marked;            /* Per component: it is undecided. */
+};
+
+static bool
+places_resource(const struct mu_action *action)
+{
+    return action->kind == MU_ACTION_RESOURCE &&
+           (action->task == MU_TASK_START || action->task == MU_TASK_PROMOTE ||
+            action->task == MU_TASK_MIGRATE_TO);
+}
+
+/* A remote node that connects, or whose connection is removed, changes the set of nodes. */
+static bool
+changes_nodes(const struct mu_action *action)
+{
+    return action->kind == MU_ACTION_RESOURCE &&
+           mu_text_equal_or_null(action->agent.type, "remote") &&
+           (action->task == MU_TASK_START ||
+            (action->task == MU_TASK_STOP && action->primitive == MU_PLAN_NONE));
+}
+
+/* A move ends as soon as its own resource has arrived. */
+static bool
+outlasts_move(const struct mu_config *config, const struct mu_overrides *overrides,
+              const struct mu_action *action)
+{
+    return MU_ANY(one, overrides->items, overrides->count,
+                  one->is_once && one->role != MU_ROLE_PROMOTED &&
+                      !mu_intent_is_descendant(config, action->primitive, one->resource));
+}
+
+static bool
+has_score(struct mu_arena *arena, const struct mu_status_node *node, const char *resource)
+{
+    return mu_lookup_transient(node, mu_text_make(arena, "master-%s", resource)) != NULL;
+}
+
+/* The probe after a cleanup can set the promotion score that a running instance lacks. */
+static bool
+is_scored_by_probe(struct mu_arena *arena, const struct mu_snapshot *applied,
+                   const struct mu_plan_placement *one)
+{
+    const struct mu_status_node *node;
+
+    if (!applied || one->node == MU_PLAN_NONE || one->role != MU_ROLE_UNPROMOTED) {
+        return false;
+    }
+    node = &applied->status->nodes[one->node];
+    return !has_score(arena, node, one->resource) &&
+           !MU_ANY(known, node->resources, node->resources_count,
+                   mu_text_equal(known->id, one->resource));
+}
+
+/* An agent sets its promotion score when it starts, and removes it when it stops. */
+static bool
+changes_score(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+              const struct mu_action *action)
+{
+    if (action->kind != MU_ACTION_RESOURCE) {
+        return false;
+    }
+    if (action->task == MU_TASK_STOP) {
+        return has_score(arena, &snapshot->status->nodes[action->node], action->op.resource);
+    }
+    return action->task == MU_TASK_START && action->primitive != MU_PLAN_NONE &&
+           mu_params_is_promotable(snapshot->config, action->primitive, snapshot->now_ms);
+}
+
+static bool
+is_interrupted(struct mu_arena *arena, const struct mu_plan_step *step)
+{
+    const struct mu_config *config = step->snapshot->config;
+    const struct mu_overrides overrides = mu_override_list(arena, config);
+    const struct mu_plan *plan = step->expected;
+    const struct mu_action *event =
+        MU_FIND(one, plan->actions, plan->actions_count, changes_nodes(one));
+    const bool has_new_score =
+        MU_ANY(one, plan->actions, plan->actions_count, changes_score(arena, step->snapshot, one));
+
+    return plan != step->plan ||
+           MU_ANY(one, plan->actions, plan->actions_count,
+                  places_resource(one) && (has_new_score || (event && one != event) ||
+                                           outlasts_move(config, &overrides, one)));
+}
+
+static bool
+is_marked(const struct search *search, uint32_t resource)
+{
+    return resource != MU_CONFIG_NONE && search->is_marked[search->components[resource]];
+}
+
+/* Returns whether the mark is new. */
+static bool
+mark(struct search *search, uint32_t resource)
+{
+    if (resource == MU_CONFIG_NONE || is_marked(search, resource)) {
+        return false;
+    }
+    search->is_marked[search->components[resource]] = true;
+    return true;
+}
+
+/* The load of the nodes decides between equal scores, and any other placement changes the load. */
+static bool
+depends_on_load(const struct mu_config *config, const struct mu_plan_instance *instance)
+{
+    if (instance->config == MU_CONFIG_NONE || instance->node == MU_PLAN_NONE) {
+        return false;
+    }
+    return config->resources[instance->config].utilization.count > 0 ||
+           (instance->next != MU_PLAN_NONE && instance->scores &&
+            instance->scores[instance->node] == instance->scores[instance->next]);
+}
+
+static void
+mark_step(struct search *search, const struct mu_plan_step *step)
+{
+    const struct mu_plan *plan = step->plan;
+
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        if (places_resource(&plan->actions[i])) {
+            (void)mark(search, plan->actions[i].primitive);
+        }
+    }
+    if (!plan->instances) {
+        plan = mu_annotate_plan(search->arena, step->snapshot, MU_SCHED_AHEAD);
+    }
+    for (uint32_t i = 0; i < plan->instances_count; i++) {
+        if (depends_on_load(search->config, &plan->instances[i])) {
+            (void)mark(search, plan->instances[i].config);
+        }
+    }
+}
+
+/* The chain takes a remote node for unreachable after a failed connection, but it might answer. */
+static void
+mark_reconnection(struct search *search, const struct mu_plan_step *step)
+{
+    struct mu_plan_step next = {.snapshot =
+                                    mu_inject_plan(search->arena, step->snapshot, step->plan)};
+
+    next.plan = mu_annotate_plan(search->arena, next.snapshot, MU_SCHED_AHEAD);
+    mark_step(search, &next);
+}
+
+/* What runs in a container stops with it. Returns whether a mark is new. */
+static bool
+mark_contents(struct search *search, const struct mu_plan_step *step)
+{
+    const struct mu_config *config = search->config;
+    bool is_changed = false;
+
+    for (uint32_t i = 0; i < step->plan->before_count; i++) {
+        const struct mu_plan_placement *one = &step->plan->before[i];
+        uint32_t node;
+
+        if (one->node == MU_PLAN_NONE || one->primitive == MU_CONFIG_NONE) {
+            continue;
+        }
+        node = step->snapshot->status->nodes[one->node].config_node;
+        if (is_marked(search, config->resources[one->primitive].container) ||
+            (node != MU_CONFIG_NONE && is_marked(search, config->nodes[node].container))) {
+            is_changed |= mark(search, one->primitive);
+        }
+    }
+    return is_changed;
+}
+
+struct mu_race
+mu_race_find(struct mu_arena *arena, const struct mu_plan_chain *chain,
+             const struct mu_snapshot *applied)
+{
+    const struct mu_plan_step *last = &chain->steps[chain->count - 1];
+    const struct mu_config *config = chain->steps[0].snapshot->config;
+    const struct mu_plan *plan = chain->steps[0].plan;
+    const bool has_probe =
+        MU_ANY(one, plan->before, plan->before_count, is_scored_by_probe(arena, applied, one));
+    struct search search = {.arena = arena, .config = config};
+    struct mu_race race = {.is_undecided = mu_arena_new(arena, bool, config->resources_count + 1)};
+
+    /* The chain has a due retry at its end, but the cluster runs it beside the other actions. */
+    race.first = MU_FIND(step, chain->steps, chain->count,
+                         chain->has_due_retry || has_probe || is_interrupted(arena, step));
+    if (!race.first) {
+        return race;
+    }
+    race.overrides = mu_override_list(arena, race.first->snapshot->config);
+    search.components = mu_ties_find(arena, config);
+    search.is_marked = mu_arena_new(arena, bool, config->resources_count + 1);
+    for (const struct mu_plan_step *step = race.first; step <= last; step++) {
+        mark_step(&search, step);
+        if (step->expected != step->plan) {
+            mark_reconnection(&search, step);
+        }
+    }
+    for (uint32_t i = 0; i < plan->before_count; i++) {
+        if (is_scored_by_probe(arena, applied, &plan->before[i])) {
+            (void)mark(&search, plan->before[i].primitive);
+        }
+    }
+    for (bool is_changed = true; is_changed;) {
+        is_changed = mark_contents(&search, race.first);
+    }
+    for (uint32_t i = 0; i < last->plan->after_count; i++) {
+        const struct mu_plan_placement *one = &last->plan->after[i];
+
+        if (is_marked(&search, one->primitive) && one->is_managed && !one->is_disabled) {
+            race.is_undecided[one->primitive] = true;
+        }
+    }
+    return race;
+}
+
+/* A move does not end before its resource has left. */
+static bool
+is_moved_away(const struct mu_plan_step *step, const struct mu_override *move,
+              const struct mu_action *action)
+{
+    const struct mu_config *config = step->snapshot->config;
+    const uint32_t target = move->is_once && move->node
+                                ? mu_status_find_node(step->snapshot->status, move->node)
+                                : action->node;
+
+    return target != action->node &&
+           mu_intent_is_descendant(config, action->primitive, move->resource) &&
+           MU_ANY(one, step->plan->actions, step->plan->actions_count,
+                  places_resource(one) && one->primitive == action->primitive &&
+                      one->node == target);
+}
+
+bool
+mu_race_is_certain(const struct mu_race *race, const struct mu_plan_step *step,
+                   const struct mu_action *action)
+{
+    const struct mu_plan *plan = step->plan;
+
+    if (action->primitive == MU_PLAN_NONE || !race->is_undecided[action->primitive] ||
+        step < race->first) {
+        return true;
+    }
+    if (step > race->first || (action->task != MU_TASK_STOP && action->task != MU_TASK_DEMOTE)) {
+        return false;
+    }
+    /* No later plan can leave the resource as it is. */
+    return plan->nodes_before[action->node].is_standby ||
+           MU_ANY(one, race->overrides.items, race->overrides.count,
+                  is_moved_away(step, one, action)) ||
+           MU_ANY(one, plan->before, plan->before_count,
+                  one->node == action->node && (one->is_failed || one->is_disabled) &&
+                      mu_text_equal(one->resource, action->op.resource));
+}

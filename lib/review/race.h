@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_REVIEW_RACE_H
+#define MU_REVIEW_RACE_H
+
+/* Race: finds the resources whose disruptions depend on how agents and machines answer.
+ *
+ * The cluster plans again in the middle of a plan when a remote node connects or is removed, a move
+ * ends, or an agent changes its promotion score. It does not wait for the running actions, which
+ * can take minutes, so the new plan depends on which of them have finished.
+ *
+ * A resource is undecided if it is being placed then, if its best nodes have equal scores, or if it
+ * is tied to an undecided one. This is an upper bound, because the orders are too many to try.
+ *
+ * Invariant: every other resource has the disruptions of the chain in any order of results. */
+
+#include "model/override.h"
+#include "review/plan_chain.h"
+
+struct mu_race {
+    const struct mu_plan_step *first; /* The first step that is interrupted, or null. */
+    struct mu_overrides overrides;    /* Those of that step. */
+    bool *is_undecided;               /* Per resource; true only for managed primitives. */
+};
+
+/* Returns the race of 'chain' on 'arena'. If there is one, plans without reasons are made again.
+ * 'applied' is that of the outcome, or null. */
+struct mu_race mu_race_find(struct mu_arena *arena, const struct mu_plan_chain *chain,
+                            const struct mu_snapshot *applied);
+
+/* Returns whether 'action', a disruption of a resource in 'step', runs in any order of results. */
+bool mu_race_is_certain(const struct mu_race *race, const struct mu_plan_step *step,
+                        const struct mu_action *action);
+
+#endif /* MU_REVIEW_RACE_H */
