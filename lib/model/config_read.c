@@ -111,14 +111,18 @@ devices_index(struct mu_arena *arena, struct mu_config *config)
     config->devices_count = (uint32_t)devices.count;
 }
 
+struct mode {
+    enum mu_config_strictness strictness;
+    bool has_constraints;
+};
+
 static int
-sections_read(struct mu_arena *arena, const struct mu_doc *doc,
-              enum mu_config_strictness strictness, bool has_constraints,
+sections_read(struct mu_arena *arena, const struct mu_doc *doc, struct mode mode,
               const struct mu_config **ret_config, struct mu_errbuf *err)
 {
     struct mu_arena scratch;
     struct mu_config_reader reader = {
-        .arena = arena, .strictness = strictness, .err = err};
+        .arena = arena, .strictness = mode.strictness, .err = err};
     const size_t used_before = arena->used;
     size_t room = arena->size_max - arena->used;
 
@@ -142,7 +146,7 @@ sections_read(struct mu_arena *arena, const struct mu_doc *doc,
         mu_config_nodes_read(&reader);
         mu_config_resources_read(&reader);
         mu_config_implied_add(&reader);
-        if (has_constraints) {
+        if (mode.has_constraints) {
             mu_config_constraints_read(&reader);
         }
         mu_config_levels_read(&reader);
@@ -170,14 +174,14 @@ mu_config_read(struct mu_arena *arena, const struct mu_doc *doc,
                enum mu_config_strictness strictness,
                const struct mu_config **ret_config, struct mu_errbuf *err)
 {
-    return sections_read(arena, doc, strictness, true, ret_config, err);
+    return sections_read(arena, doc, (struct mode){strictness, true}, ret_config, err);
 }
 
 int
 mu_config_partial_read(struct mu_arena *arena, const struct mu_doc *doc,
                        const struct mu_config **ret_config, struct mu_errbuf *err)
 {
-    return sections_read(arena, doc, MU_CONFIG_LENIENT, false, ret_config, err);
+    return sections_read(arena, doc, (struct mode){MU_CONFIG_LENIENT, false}, ret_config, err);
 }
 
 int
