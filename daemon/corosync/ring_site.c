@@ -188,6 +188,7 @@ mu_ring_site_read_config(struct mu_arena *arena, cmap_handle_t cmap, corosync_cf
     *site = (struct mu_site){.nodes = nodes,
                              .nodes_count = map->nodes_count,
                              .tie_breaker_id = tie_breaker_read(cmap, map),
+                             .token_ms = token_ms,
                              .detection_ms = (int64_t)token_ms + consensus_ms,
                              .is_last_man_standing = is_last_man_standing,
                              .cluster = mu_digest_of(identity, strlen(identity)).low};

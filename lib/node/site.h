@@ -25,6 +25,7 @@ struct mu_site {
     const struct mu_site_node *nodes; /* Corosync's nodelist, sorted by id. */
     uint32_t nodes_count;
     uint32_t tie_breaker_id;   /* Chosen by auto_tie_breaker; or 0. */
+    uint32_t token_ms;         /* Corosync's running token timeout. */
     int64_t detection_ms;      /* token + consensus. */
     bool is_last_man_standing; /* Corosync lowers the quorum as nodes leave. */
     uint64_t cluster;          /* As in struct mu_guard_terms. */

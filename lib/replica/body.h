@@ -126,6 +126,9 @@ struct mu_body_tick {
     uint64_t position; /* Of the sender's state when it read the time; 0: no lease needs it. */
     uint32_t *outdated; /* Nodes whose running daemon is too old; MU_FEATURE_AWAIT_OUTDATED. */
     uint32_t outdated_count;
+    uint32_t pause_ms; /* A new token timeout, or 0; MU_FEATURE_PAUSE. */
+    uint32_t *stalled; /* Nodes whose silent daemon is still awaited; MU_FEATURE_PAUSE. */
+    uint32_t stalled_count;
 };
 
 struct mu_body_config {

@@ -96,6 +96,8 @@ enum {
     MU_FEATURE_LATE_PROBE = 10,
     /* No member asks regexec() for unsafe submatches; see model/pattern.h. */
     MU_FEATURE_SAFE_SUBMATCHES = 10,
+    /* Timers follow the token timeout, and stalled or cut-off nodes are awaited; see grace.h. */
+    MU_FEATURE_PAUSE = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
