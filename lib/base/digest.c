@@ -138,7 +138,8 @@ rotate_left(uint64_t value, unsigned bits)
     return (value << bits) | (value >> (64 - bits));
 }
 
-static inline void
+/* Otherwise a sanitized build keeps the state in memory, and checks every access. */
+__attribute__((always_inline)) static inline void
 sip_rounds(struct sip *sip, unsigned count)
 {
 #pragma GCC unroll 4
