@@ -5,8 +5,10 @@ Every call names a file or a shadow copy, so none reaches a cluster. Only three 
 out of a comparison: the current time, the temporary directory, and who last wrote the CIB.
 Against Pacemaker 3.0, so are the version stamps; see mask_stamps()."""
 
+import contextlib
 import hashlib
 import json
+import os
 import re
 import subprocess
 import tempfile
@@ -21,6 +23,9 @@ DEADLINE_S = 60
 WRITER = r' (?:cib-last-written|update-origin|update-client|update-user)="[^"]*"'
 # Fixtures have no dates this close to the present.
 RECENT_S = 3 * 366 * 86400
+CACHE_S = 7 * 86400
+# Their answers can depend on the current time without showing it.
+CLOCK_TOOLS = ("crm_rule", "iso8601")
 
 
 @dataclass
@@ -58,24 +63,45 @@ def comparable_file(text: str) -> str:
         return mask_time(text)
 
 
+def is_repeatable(outcome: Outcome) -> bool:
+    """Whether the call exited by itself, and nothing that is compared has the current time."""
+    text = re.sub(WRITER, "", "\n".join([outcome.stdout, outcome.stderr, *outcome.files.values()]))
+    return outcome.code >= 0 and mask_time(text) == text
+
+
+def installation_digest(programs: Path) -> str:
+    """Covers what an outcome depends on besides its call: programs, libraries, agents and the host."""
+    paths = [*programs.iterdir(), *Path("/usr/lib/ocf").rglob("*"), Path("/etc/ld.so.cache")]
+    stamps = sorted((str(path), path.stat().st_mtime_ns) for path in paths if path.exists())
+    facts = [stamps, os.uname().nodename, os.geteuid(), Path(__file__).read_bytes()]
+    return hashlib.sha256(repr(facts).encode()).hexdigest()
+
+
 class Side:
-    """The programs in one directory. With 'cache', outcomes are kept there for the day."""
+    """The programs in one directory. With 'cache', repeatable outcomes are kept there."""
 
     def __init__(self, programs: Path, cache: Path | None = None, env: dict[str, str] | None = None) -> None:
         self.env = env or {}
         self.programs = programs
         self.cache = cache
+        if cache:
+            self.installation = installation_digest(programs)
+            for path in cache.glob("[0-9a-f]" * 64):
+                with contextlib.suppress(FileNotFoundError):  # Another run has removed it.
+                    if path.stat().st_mtime < time.time() - CACHE_S:
+                        path.unlink()
 
     def run(self, call: Call, files: dict[str, str], is_shadow: bool) -> Outcome:
-        if not self.cache:
+        if not self.cache or call.argv[0] in CLOCK_TOOLS:
             return self.execute(call, files, is_shadow)
-        key = json.dumps([asdict(call), files, is_shadow, time.strftime("%F")], sort_keys=True)
+        key = json.dumps([asdict(call), files, is_shadow, self.installation], sort_keys=True)
         path = self.cache / hashlib.sha256(key.encode()).hexdigest()
         try:
             return Outcome(**json.loads(path.read_text(encoding="utf-8")))
         except (OSError, ValueError):
             outcome = self.execute(call, files, is_shadow)
-        path.write_text(json.dumps(asdict(outcome)), encoding="utf-8")
+        if is_repeatable(outcome):
+            path.write_text(json.dumps(asdict(outcome)), encoding="utf-8")
         return outcome
 
     def execute(self, call: Call, files: dict[str, str], is_shadow: bool) -> Outcome:

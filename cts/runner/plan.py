@@ -69,14 +69,14 @@ class Plan:
         self.work = work
         self.source = work / "src"
         self.make = f"make -j{cpus}"
-        cache = os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache")
+        self.cache = os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache")
         self.environment = {
             # The system's Python is first: a version manager's wrapper costs 0.15 s for each start.
             "PATH": f"/usr/lib/ccache:{work}/bin:{os.environ.get('PATH', os.defpath)}:/usr/sbin:/sbin",
             "LC_ALL": "C.UTF-8",
             "SHELL": "/bin/bash",  # For tmux; unlike dash, it replaces itself with the command.
             # Explicit, because tests and debhelper have other home directories.
-            "CCACHE_DIR": f"{cache}/ccache", "CCACHE_BASEDIR": str(work), "CCACHE_NOHASHDIR": "1",
+            "CCACHE_DIR": f"{self.cache}/ccache", "CCACHE_BASEDIR": str(work), "CCACHE_NOHASHDIR": "1",
             # dpkg maps its temporary directory to ".", so that name changes no object.
             "CCACHE_IGNOREOPTIONS": "-ffile-prefix-map=*",
             "MUSTER_LAB_LOGS": f"{work}/logs",
@@ -162,7 +162,7 @@ class Plan:
         # Without its cache, lint runs beside the other steps for most of the run.
         steps += [replace(self.shell("lint", "cts/lint", "src/cts/lint", install), deadline_s=3000)]
         steps += self.tests("slow", "gcc", [path for path in every if path in slow], (install, build))
-        steps += [replace(step, command=[*step.command, "--calls", "5000"])
+        steps += [replace(step, command=[*step.command, "--calls", "5000", "--cache", f"{self.cache}/muster-pcmk"])
                   for step in self.tests("slow", "gcc", ["cts/pcmk/differential.py"], (install, build))]
         return steps + self.tests("sanitize", "clang", [path for path in every if path not in once], (clang,))
 
