@@ -153,7 +153,10 @@ class Plan:
         clang = self.shell("sanitize", "compile", f"""
             mkdir -p clang
             cd clang
-            ../src/configure -q --enable-werror --enable-sanitize CC=clang CFLAGS='-O1 -g1'
+            # lld links four times as fast. Without PIE, a start relocates none of the sanitizers' data.
+            # The last option is for the shared library, which has no use for -no-pie.
+            ../src/configure -q --enable-werror --enable-sanitize CC=clang CFLAGS='-O1 -g1' \
+                LDFLAGS='-fuse-ld=lld -Wl,--threads=1 -no-pie -Qunused-arguments'
             {self.make} check TESTS=
             make install DESTDIR="$PWD/../clang-tree" """, install)
         steps += [install, tarball, packages, clang]
