@@ -127,6 +127,10 @@ KINDS = [
          cases=lambda: [f"--shape {shape} --without-standby {policy}"
                         for policy in ("continue", "block") for shape in ("power", "witness", "watchdog")],
          programs=[*LAB, "nft", "pg_ctlcluster"], needs_root=True),
+    Kind("twin", "a cluster serves its clients no worse than one plain machine", 600, ["installation"],
+         IN_LAB + "twin/twin.py --shape {case} --power-cuts --events 20 --logs {logs} --seed {seeds}", ANY,
+         cases=lambda: ["pair", "trio"],
+         programs=[*LAB, "haproxy", "logrotate", "mkfs.ext4", "nft", "systemd-nspawn"], needs_root=True),
     Kind("thousand", "the cluster simulator with 1,000 remote nodes", 120, ["cts/sim/sim"],
          "cts/sim/sim --brief --with thousand --without force,verdict,agents --seeds {seeds}", ANY),
     Kind("database", "random commands and faults lose no PostgreSQL row", 1200, ["installation"],

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The services that both sides run. To add one, add a row to SERVICES."""
+
+from typing import NamedTuple
+
+BACKEND = ("192.0.2.99", 8080)
+
+
+class Service(NamedTuple):
+    unit: str
+    address: str
+    port: int
+    paths: tuple[str, ...]  # Each has an HTTP client. "muster protect" checks the first.
+    files: dict[str, str]
+
+    def clients(self) -> list[str]:
+        return [self.unit + path for path in self.paths]
+
+
+SERVICES = [
+    # Debian's unit, as a proxy that also has a page of its own.
+    Service("nginx", "192.0.2.10", 80, ("/", "/static"), {
+        "var/www/html/static": "static\n",
+        "etc/nginx/sites-available/default":
+            "server { listen 80; root /var/www/html;\n"
+            f"  location = / {{ proxy_pass http://{BACKEND[0]}:{BACKEND[1]}; }} }}\n"}),
+    # Like many application servers, it opens its port long after systemd has called it active.
+    Service("slow", "192.0.2.11", 8000, ("/",), {
+        "etc/slow.cfg": "global\n maxconn 200\n nbthread 1\nfrontend slow\n mode http\n bind :8000\n"
+                        " timeout client 10s\n http-request return status 200\n",
+        "etc/systemd/system/slow.service":
+            "[Unit]\nAfter=network.target\n[Install]\nWantedBy=multi-user.target\n[Service]\n"
+            "ExecStart=/bin/sh -c 'sleep 12; exec /usr/sbin/haproxy -db -f /etc/slow.cfg'\n"}),
+]
