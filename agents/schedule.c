@@ -20,6 +20,7 @@
 #include "agents/exit_reason.h"
 #include "agents/metadata.h"
 #include "agents/schedule_loop.h"
+#include "agents/schedule_program.h"
 #include "agents/schedule_runs.h"
 #include "api/schedule_request.h"
 #include "base/text.h"
@@ -276,6 +277,10 @@ main(int argc, char **argv)
     }
     openlog("muster-schedule", LOG_PID, LOG_DAEMON);
     agent_init(&agent);
+    if (strcmp(action, "monitor") == 0 || strcmp(action, "start") == 0) {
+        mu_schedule_program_report(&agent.arena, agent.id,
+                                   mu_text_make(&agent.arena, "%s,missing", agent.locks[0]));
+    }
     if (strcmp(action, "monitor") == 0 || strcmp(action, "status") == 0) {
         return timer_process_find(&agent) > 0 ? OCF_SUCCESS : OCF_NOT_RUNNING;
     }

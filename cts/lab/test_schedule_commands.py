@@ -57,6 +57,21 @@ class Commands(LabTest):
                          ("active", "2199-01-01", int(job)))
         self.assertIn("failed, exit status 3", self.good("schedule", "list"))
 
+    def test_a_node_without_the_program_is_the_last_resort(self):
+        def wait_on(node):
+            self.lab.wait(lambda: node in self.tool("resource", "locate", "backup").stdout, f"it is on {node}")
+            self.settle()
+        self.addCleanup(self.good, "--wait", "--force", "configure", "delete", "backup")
+        self.good("configure", "load", "update", "-",
+                  text=f"primitive backup {RARE} command='/tmp/backup --all'\nlocation home backup 500: node1")
+        wait_on("node1")
+        for node in ("node2", "node1"):
+            self.lab.shell(node, "cp /bin/true /tmp/backup")
+            self.good("resource", "refresh", "backup")
+            wait_on(node)
+            self.good("schedule", "run", "--wait", "backup")
+            self.assertEqual("program is missing" in self.good("why", "backup"), node == "node2")
+
     def test_a_clone_runs_on_every_node(self):
         jobs = self.good("schedule", "run", "everywhere", "--wait").split()
         self.assertEqual([self.good("job", "output", job) for job in jobs], ["node1\n", "node2\n"])

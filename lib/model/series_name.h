@@ -8,6 +8,9 @@
 #include "base/arena.h"
 #include "base/limits.h"
 
+/* With the ID of a schedule, the transient attribute of a node that lacks its program. */
+#define MU_MISSING_PROGRAM_PREFIX "missing-program-"
+
 struct mu_series_name {
     char resource[MU_NAME_SIZE_MAX]; /* Empty if it is too long for an ID. */
     const char *node;                /* Points into the name; null unless it is of a clone. */

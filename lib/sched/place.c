@@ -6,6 +6,7 @@
 
 #include "base/array.h"
 #include "base/text.h"
+#include "model/series_name.h"
 #include "sched/action.h"
 #include "sched/assign.h"
 #include "sched/bundle_plan.h"
@@ -489,13 +490,48 @@ best_find(const struct mu_sched *sched, const struct mu_sched_resource *resource
     return best;
 }
 
+static bool
+has_attribute(const struct mu_sched_node *node, const char *name)
+{
+    return mu_pair_find(node->status->attributes, node->status->attributes_count, name);
+}
+
+/* A node without a schedule's program is the last resort, because the program might still be
+ * installed. A mandatory preference of the operator is obeyed. */
+static void
+missing_program_ban(struct mu_sched *sched, struct mu_sched_resource *resource)
+{
+    struct mu_plan_reason reason = {.kind = MU_REASON_HEALTH};
+    const char *name;
+
+    if (resource->parent || resource->config == MU_STATE_NONE ||
+        !mu_text_equal_or_null(sched->config->resources[resource->config].type, "schedule")) {
+        return;
+    }
+    name = mu_text_make(sched->arena, MU_MISSING_PROGRAM_PREFIX "%s", resource->id);
+    if (!MU_ANY(node, sched->nodes, sched->nodes_count,
+                mu_assign_usable_score(sched, resource->scores, node->index) >= 0 &&
+                    !has_attribute(node, name))) {
+        return;
+    }
+    reason.detail = "the schedule's program is missing";
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        if (resource->scores[i] >= 0 && resource->scores[i] < MU_SCORE_INFINITY &&
+            has_attribute(&sched->nodes[i], name)) {
+            mu_score_give(sched, resource, i, -MU_SCORE_INFINITY, &reason);
+        }
+    }
+}
+
 static void
 best_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
             uint32_t preferred, bool stops_if_nowhere)
 {
     uint32_t roomiest = utilization_ban(sched, resource);
-    uint32_t best = best_find(sched, resource, mu_state_current_node(sched, resource));
+    uint32_t best;
 
+    missing_program_ban(sched, resource);
+    best = best_find(sched, resource, mu_state_current_node(sched, resource));
     if (preferred == MU_STATE_NONE) {
         preferred = roomiest;
     }
