@@ -145,6 +145,31 @@ START_TEST(uncommitted_grant_of_a_wide_job_counts_for_its_nodes)
 }
 END_TEST
 
+START_TEST(array_that_costs_nodes_is_held)
+{
+    const struct mu_job array = {.name = "",
+                                 .user = "ann",
+                                 .queue = "",
+                                 .node = "",
+                                 .resource = "",
+                                 .series = "",
+                                 .parts = 100};
+    const uint64_t id = apply((struct mu_job_entry){.type = MU_JOB_ENTRY_SUBMIT, .job = array}).id;
+    struct mu_job_entry entry;
+
+    for (uint64_t life = 1; life <= MU_JOB_LOSSES_MAX; life++) {
+        ck_assert(!mu_job_table_find(&state.jobs, id)->is_held);
+        (void)apply((struct mu_job_entry){
+            .type = MU_JOB_ENTRY_GRANT, .id = id, .part = 1, .node_id = 1, .life = life});
+        while (mu_job_context_find_stale_runs(&state, &scratch, &entry, 1) > 0) {
+            ck_assert_int_eq(apply(entry).error, 0);
+        }
+    }
+    ck_assert(mu_job_table_find(&state.jobs, id)->is_held);
+    ck_assert_uint_eq(mu_job_table_find(&state.jobs, id)->counts.lost, 1);
+}
+END_TEST
+
 START_TEST(room_is_what_services_leave)
 {
     ck_assert_int_eq(left(0, "cpu"), 4);
@@ -378,6 +403,7 @@ main(void)
 
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, uncommitted_grant_of_a_wide_job_counts_for_its_nodes);
+    tcase_add_test(tcase, array_that_costs_nodes_is_held);
     tcase_add_test(tcase, room_is_what_services_leave);
     tcase_add_test(tcase, measured_capacity_counts_unless_declared);
     tcase_add_test(tcase, job_gives_way_to_a_start);

@@ -56,7 +56,8 @@ blocked_job_explain(const struct mu_job_context *context, const struct mu_job *j
     char moment[MU_TIME_SIZE];
 
     if (job->is_held) {
-        return mu_text_make(arena, "held; run \"muster job release %" PRIu64 "\" to release it",
+        return mu_text_make(arena, "held%s; run \"muster job release %" PRIu64 "\" to release it",
+                            job->counts.lost > 0 ? ", and nodes have failed under its tasks" : "",
                             job->id);
     }
     if (job->after_count > 0) {

@@ -499,6 +499,14 @@ is_run_lost(const struct mu_state *state, const struct mu_job_run *run)
     return !mu_job_health_is_abandoned(&state->jobs, run);
 }
 
+/* Each of the other tasks could cost as many nodes again. */
+static bool
+must_hold_array(const struct mu_job *job, const struct mu_job_run *lost)
+{
+    return job && job->kind == MU_JOB_KIND_ARRAY && !job->is_held &&
+           lost->losses + 1 >= MU_JOB_LOSSES_MAX && mu_job_count_waiting_tasks(job) > 0;
+}
+
 uint32_t
 mu_job_context_find_stale_runs(const struct mu_state *state, struct mu_arena *arena,
                                struct mu_job_entry *entries, uint32_t max)
@@ -518,6 +526,11 @@ mu_job_context_find_stale_runs(const struct mu_state *state, struct mu_arena *ar
                 entries[count++] = (struct mu_job_entry){
                     .type = MU_JOB_ENTRY_STOP, .number = run->number, .stop = MU_JOB_STOP_ROOM};
             }
+            continue;
+        }
+        if (must_hold_array(job, run)) {
+            entries[count++] = (struct mu_job_entry){
+                .type = MU_JOB_ENTRY_CONTROL, .id = job->id, .word = MU_JOB_HOLD, .user = "root"};
             continue;
         }
         for (uint32_t k = 0; k < count; k++) {

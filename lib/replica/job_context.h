@@ -52,7 +52,8 @@ bool mu_job_context_may_have_grant(const struct mu_state *state, uint32_t node_i
 bool mu_job_context_has_boot_ended(const struct mu_state *state, uint32_t node_id, uint64_t life);
 
 /* Writes at most 'max' entries, and no more than there are runs: LOST for the lives that are over,
- * and STOP for the runs whose resource has left their node or is about to. Returns how many. */
+ * and STOP for the runs whose resource has left their node or is about to. An array is first held
+ * if one of its tasks is lost for the last time. Returns how many. */
 uint32_t mu_job_context_find_stale_runs(const struct mu_state *state, struct mu_arena *arena,
                                         struct mu_job_entry *entries, uint32_t max);
 
