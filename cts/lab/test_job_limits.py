@@ -16,7 +16,7 @@ cat cpu$(sed -En 's/^[0-9]+:cpu(,cpuacct)?://p' /proc/self/cgroup)/cpu.cfs_quota
     cut -d' ' -f1 .$(sed -n 's/^0:://p' /proc/self/cgroup)/cpu.max"""
 
 
-class Limits(LabTest):
+class Jobs(LabTest):
     @classmethod
     def make_lab(cls):
         return Lab(1)
@@ -41,6 +41,8 @@ class Limits(LabTest):
         if self.lab.wait(self.load, "the load is measured")["containment"] == "none":
             self.skipTest("this machine gives a lab no cgroups")
 
+
+class Limits(Jobs):
     def test_declared_memory_is_a_limit(self):
         self.require_cgroups()
         command = ["--", "dd", "if=/dev/zero", "of=/dev/null", "bs=60M", "count=1"]
@@ -105,6 +107,40 @@ class Limits(LabTest):
         self.assertEqual(self.finish("--retries", "1", "--", "sh", "-c", script)[0], 0)
         find = "find /sys/fs/cgroup -name 'muster-job-*' || echo changing"
         self.lab.wait(lambda: not self.lab.shell("node1", find), "no cgroup is left")
+
+
+class SmallNode(Jobs):
+    @classmethod
+    def make_lab(cls):
+        return Lab(1, "--memory", "500")
+
+    def test_jobs_share_the_memory_that_services_leave(self):
+        def allocate(mib):
+            return self.finish("--", "sh", "-c", f"dd if=/dev/zero of=/dev/null bs={mib}M count=1; true")
+        limit = "cat $(find /sys/fs/cgroup | grep -E 'muster-jobs/memory.(max|limit_in_bytes)$')"
+        self.assertLess(int(self.finish("--", "sh", "-c", limit)[1]), 430 << 20)
+        self.assertEqual(allocate(180)[0], 0)
+        self.lab.shell("node1", "mount -t tmpfs service /mnt && fallocate -l 200M /mnt/cache")
+        self.assertLess(int(self.finish("--", "sh", "-c", limit)[1]), 230 << 20)
+        if self.lab.shell("node1", "tail -n +2 /proc/swaps") == "":
+            status, _, shown = allocate(240)
+            self.assertEqual(status, 137)
+            self.assertIn("out of memory on node1", shown)
+        self.lab.shell("node1", "umount /mnt")
+        self.assertEqual(allocate(180)[0], 0)
+
+    def test_a_job_cannot_leave_shared_memory_full(self):
+        self.lab.shell("node1", "mount -t tmpfs -o size=64M small /dev/shm")
+        self.addCleanup(self.lab.shell, "node1", "umount -l /dev/shm")
+        self.assertEqual(self.finish("--", "fallocate", "-l", "20M", "/dev/shm/earlier")[0], 0)
+        for ending in ("exit 1", "true", "sleep 999"):
+            status, _, shown = self.finish("--", "sh", "-c", "cd /dev/shm; mkdir -p own; echo >lock; "
+                                           f"cat /dev/zero >own/large; {ending}")
+            self.assertNotEqual(status, 0)
+            self.assertIn("filled /dev/shm on node1", shown)
+            self.lab.shell("node1", "cd /dev/shm; test -s earlier -a -s lock -a ! -e own/large")
+        self.lab.shell("node1", "! cat /dev/zero >/dev/shm/service")
+        self.assertEqual(self.finish("--", "true")[0], 0)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,9 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "daemon/job/job_ceiling.h"
 #include "daemon/job/job_scope.h"
+#include "sys/clock.h"
 
 enum {
     PATH_SIZE = MU_CGROUP_PATH_SIZE,
@@ -22,6 +24,7 @@ enum {
      * musterjobs.slice has the same. */
     JOBS_WEIGHT = 10,
     CREATE_TRIES_COUNT = 3,
+    CEILING_AGE_MS = 500,
 };
 
 /* The file "tasks" of v1 moves one thread, which avoids a lock on all thread groups. */
@@ -217,6 +220,17 @@ scope_enter(struct mu_job_confinement *confinement, const char *name,
 }
 
 void
+mu_job_confine_update_ceiling(struct mu_job_confinement *confinement)
+{
+    const int64_t now_ms = mu_clock_now().ms;
+
+    if (confinement->jobs_directory[0] && now_ms - confinement->ceiling_ms >= CEILING_AGE_MS &&
+        mu_job_ceiling_update(confinement->jobs_directory, mu_job_cgroup_has_systemd())) {
+        confinement->ceiling_ms = now_ms;
+    }
+}
+
+void
 mu_job_confine_enter(struct mu_job_confinement *confinement, const struct mu_job_order *order)
 {
     struct mu_job_confine_place *memory = &confinement->places[MU_JOB_CGROUP_MEMORY];
@@ -230,6 +244,12 @@ mu_job_confine_enter(struct mu_job_confinement *confinement, const struct mu_job
     (void)!getrandom(&unique, sizeof(unique), GRND_NONBLOCK);
     (void)mu_text_format(name, sizeof(name), MU_JOB_CGROUP_PREFIX "%" PRIu64 "-%016" PRIx64,
                          order->job, unique);
+    if (mu_job_cgroup_parent_path(MU_JOB_CGROUP_MEMORY, mu_job_cgroup_has_systemd(),
+                                  confinement->jobs_directory) < 0) {
+        confinement->jobs_directory[0] = '\0';
+    }
+    /* A limit from a time of shortage could kill this process as soon as it enters. */
+    mu_job_confine_update_ceiling(confinement);
     if (!mu_job_cgroup_has_systemd() || !scope_enter(confinement, name, order)) {
         cgroups_create(confinement, name);
     }
@@ -269,17 +289,21 @@ mu_job_confine_check_oom_kill(struct mu_job_confinement *confinement)
                : MU_JOB_OOM_NODE;
 }
 
+int64_t
+mu_job_confine_shared_bytes(const struct mu_job_confinement *confinement)
+{
+    int64_t bytes = 0;
+
+    (void)!mu_cgroup_read_counter(confinement->memory_directory, "memory.stat", "shmem", &bytes);
+    return bytes;
+}
+
 /* Files that a run leaves in a tmpfs stay charged to its cgroup, and cannot be reclaimed. */
 bool
 mu_job_confine_is_reusable(const struct mu_job_confinement *confinement)
 {
-    int64_t left_bytes = 0;
-
-    if (confinement->is_memory_limited) {
-        (void)!mu_cgroup_read_counter(confinement->memory_directory, "memory.stat", "shmem",
-                                      &left_bytes);
-    }
-    return left_bytes == 0 && !confinement->scope_error.text[0];
+    return !(confinement->is_memory_limited && mu_job_confine_shared_bytes(confinement) > 0) &&
+           !confinement->scope_error.text[0];
 }
 
 void

@@ -27,6 +27,8 @@ struct mu_job_confine_place {
 struct mu_job_confinement {
     struct mu_job_confine_place places[MU_JOB_CGROUP_ROLES_COUNT];
     char memory_directory[MU_CGROUP_PATH_SIZE]; /* The memory cgroup of the commands. */
+    char jobs_directory[MU_CGROUP_PATH_SIZE];   /* That of all jobs, or empty. */
+    int64_t ceiling_ms;                         /* When its limit was updated. */
     int64_t oom_kills_count;
     int64_t oom_limits_count; /* How often the job's own limit has run out. */
     bool is_memory_limited;
@@ -43,6 +45,12 @@ enum mu_job_oom {
 
 /* Confines the calling process as far as the node allows; the fields record the result. */
 void mu_job_confine_enter(struct mu_job_confinement *confinement, const struct mu_job_order *order);
+
+/* Updates the limit of all jobs (job_ceiling.h), unless that was done a moment ago. */
+void mu_job_confine_update_ceiling(struct mu_job_confinement *confinement);
+
+/* Returns the bytes of shared memory and tmpfs files that the commands have filled, or 0. */
+int64_t mu_job_confine_shared_bytes(const struct mu_job_confinement *confinement);
 
 /* Returns whether the kernel has killed a process for lack of memory since the last call. */
 enum mu_job_oom mu_job_confine_check_oom_kill(struct mu_job_confinement *confinement);

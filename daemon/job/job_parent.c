@@ -27,6 +27,7 @@
 #include "daemon/job/job_directory.h"
 #include "daemon/job/job_recycle.h"
 #include "daemon/job/job_serve.h"
+#include "daemon/job/job_shm.h"
 #include "daemon/job/job_tidy.h"
 #include "daemon/job/job_watch.h"
 #include "job/run_files.h"
@@ -51,6 +52,8 @@ struct supervisor {
     bool is_set_up;
     int64_t checked_ms; /* When the account was checked. */
     struct mu_job_order order;
+    struct mu_job_shm shm;
+    bool has_filled_shm;
     struct mu_job_record record;
     unsigned char message[MU_JOB_SERVE_ORDER_SIZE_MAX];
 };
@@ -196,6 +199,41 @@ report_read(int fd, struct mu_job_result *result)
     }
 }
 
+static bool
+may_continue(void)
+{
+    mu_job_confine_update_ceiling(&self.confinement);
+    self.has_filled_shm = self.has_filled_shm || mu_job_shm_is_filled(&self.shm);
+    return !self.has_filled_shm;
+}
+
+/* A script may go on after the process that does its work has met a limit, so its own exit
+ * status 0 does not count then. A slot has charged an OOM kill to one of its tasks. */
+static void
+limits_judge(struct mu_job_result *result)
+{
+    const enum mu_job_oom oom = mu_job_confine_check_oom_kill(&self.confinement);
+    bool has_failed = oom != MU_JOB_OOM_NONE && self.order.kind != MU_JOB_KIND_MAP;
+
+    result->text = limits_describe(oom);
+    if (self.has_filled_shm || mu_job_shm_is_filled(&self.shm)) {
+        mu_job_shm_remove_files(&self.shm);
+        has_failed = true;
+        result->text = mu_text_make(
+            &self.run_arena,
+            "the job filled /dev/shm on %s, so its large files there were removed; use another directory, or enlarge that one",
+            self.order.node);
+    } else if (self.record.output_error != 0 && oom == MU_JOB_OOM_NONE) {
+        result->text =
+            mu_text_make(&self.run_arena, "the output is incomplete: cannot store it on %s: %s",
+                         self.order.node, strerror(self.record.output_error));
+    }
+    if (has_failed && result->how == MU_JOB_EXITED && result->rc == 0) {
+        result->how = MU_JOB_SIGNALLED;
+        result->rc = SIGKILL;
+    }
+}
+
 /* 'report_fd' is negative for a task of an array. */
 static struct mu_job_result
 command_execute(int report_fd)
@@ -217,6 +255,10 @@ command_execute(int report_fd)
     /* Only the owner of a pipe can open it as /dev/stdout or /dev/stderr. */
     (void)!fchown(ends[1], self.session.uid, self.session.gid);
     mu_job_run_format_env_marker(self.order.number, marker);
+    mu_job_confine_update_ceiling(&self.confinement);
+    self.shm = (struct mu_job_shm){.confinement = &self.confinement, .uid = self.session.uid};
+    self.has_filled_shm = false;
+    (void)clock_gettime(CLOCK_REALTIME_COARSE, &self.shm.started);
     pid = mu_job_command_start(&(struct mu_job_command){.order = &self.order,
                                                         .session = &self.session,
                                                         .confinement = &self.confinement,
@@ -234,26 +276,13 @@ command_execute(int report_fd)
                                                      .has_adopted = true},
                                             .output_fd = ends[0],
                                             .signal_fd = self.signal_fd,
-                                            .daemon_fd = self.daemon_fd},
+                                            .daemon_fd = self.daemon_fd,
+                                            .may_continue = may_continue},
                      &result);
     (void)close(ends[0]);
     (void)close(ends[1]);
     if (result.how != MU_JOB_REFUSED) {
-        enum mu_job_oom oom = mu_job_confine_check_oom_kill(&self.confinement);
-
-        result.text = limits_describe(oom);
-        if (self.record.output_error != 0 && oom == MU_JOB_OOM_NONE) {
-            result.text =
-                mu_text_make(&self.run_arena, "the output is incomplete: cannot store it on %s: %s",
-                             self.order.node, strerror(self.record.output_error));
-        }
-        /* A script may go on after the kernel has killed the process that does its work. A
-         * slot has charged that to one of its tasks. */
-        if (oom == MU_JOB_OOM_LIMIT && self.order.kind != MU_JOB_KIND_MAP &&
-            result.how == MU_JOB_EXITED && result.rc == 0) {
-            result.how = MU_JOB_SIGNALLED;
-            result.rc = SIGKILL;
-        }
+        limits_judge(&result);
     }
     return result;
 }

@@ -2,10 +2,12 @@
 #include "daemon/job/job_scope.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 #include <systemd/sd-bus.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "daemon/job/job_cgroup.h"
 #include "sys/clock.h"
 
@@ -14,7 +16,7 @@
 #define MANAGER SERVICE ".Manager"
 #define DIRECT_ADDRESS "unix:path=/run/systemd/private"
 
-enum { TIMEOUT_MS = 10 * 1000 };
+enum { TIMEOUT_MS = 10 * 1000, PROPERTY_TIMEOUT_MS = 1000 };
 
 struct start {
     const char *name;
@@ -99,4 +101,27 @@ mu_job_scope_enter(const char *name, const char *description, uint64_t cpu_weigh
     sd_bus_error_free(&error);
     (void)sd_bus_close_unref(bus);
     return rc;
+}
+
+int
+mu_job_scope_has_memory_limit(void)
+{
+    /* The second is the name for cgroup v1. */
+    static const char *const names[] = {"MemoryMax", "MemoryLimit"};
+    uint64_t limit = UINT64_MAX;
+    sd_bus *bus = NULL;
+    char *path = NULL;
+    int rc = bus_open(&bus);
+
+    if (rc >= 0) {
+        (void)sd_bus_set_method_call_timeout(bus, (uint64_t)PROPERTY_TIMEOUT_MS * 1000);
+        rc = sd_bus_path_encode(OBJECT "/unit", MU_JOB_CGROUP_SLICE, &path);
+    }
+    for (size_t i = 0; i < MU_COUNT(names) && rc >= 0 && limit == UINT64_MAX; i++) {
+        rc = sd_bus_get_property_trivial(bus, SERVICE, path, SERVICE ".Slice", names[i], NULL, 't',
+                                         &limit);
+    }
+    free(path);
+    (void)sd_bus_close_unref(bus);
+    return rc < 0 ? rc : limit != UINT64_MAX;
 }

@@ -17,4 +17,7 @@
 MU_NODISCARD int mu_job_scope_enter(const char *name, const char *description, uint64_t cpu_weight,
                                     struct mu_errbuf *err);
 
+/* Returns 1 if musterjobs.slice has a configured memory limit, 0 if not, or a negative errno. */
+int mu_job_scope_has_memory_limit(void);
+
 #endif /* MU_DAEMON_JOB_JOB_SCOPE_H */

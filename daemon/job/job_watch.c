@@ -13,6 +13,7 @@
 
 enum {
     KILL_PAUSE_MS = 100,
+    CHECK_MS = 1000,
     /* Of what is left in the pipe. A process outside of the run may hold it and write on. */
     LAST_CHUNKS_COUNT_MAX = 64,
 };
@@ -20,8 +21,9 @@ enum {
 struct run {
     struct mu_job_watch watch;
     struct mu_job_result *result;
-    bool is_ending;  /* SIGTERM was sent. */
-    int64_t next_ms; /* When the time limit or the grace period passes. */
+    bool is_ending;   /* SIGTERM was sent. */
+    int64_t next_ms;  /* When the time limit or the grace period passes. */
+    int64_t check_ms; /* When may_continue() is due. */
 };
 
 /* Returns whether there was any. */
@@ -90,11 +92,12 @@ events_wait(struct run *run)
     struct pollfd fds[] = {{.fd = run->watch.output_fd, .events = POLLIN},
                            {.fd = run->watch.signal_fd, .events = POLLIN},
                            {.fd = run->watch.daemon_fd, .events = POLLIN}};
-    int64_t left_ms = run->next_ms - mu_clock_now().ms;
+    int64_t left_ms =
+        (run->next_ms < run->check_ms ? run->next_ms : run->check_ms) - mu_clock_now().ms;
     struct signalfd_siginfo signal;
     char request;
 
-    (void)poll(fds, 3, left_ms < 0 ? 0 : left_ms < INT32_MAX ? (int)left_ms : INT32_MAX);
+    (void)poll(fds, 3, left_ms < 0 ? 0 : (int)left_ms);
     if (fds[0].revents) {
         (void)output_read(run);
     }
@@ -117,6 +120,7 @@ mu_job_watch_run(const struct mu_job_watch *watch, struct mu_job_result *result)
     int64_t limit_ms = watch->order->limit_ms;
     struct run run = {.watch = *watch,
                       .result = result,
+                      .check_ms = mu_clock_now().ms + CHECK_MS,
                       .next_ms = limit_ms > 0 ? mu_clock_now().ms + limit_ms : INT64_MAX};
 
     while (!reap(&run)) {
@@ -125,6 +129,14 @@ mu_job_watch_run(const struct mu_job_watch *watch, struct mu_job_result *result)
             terminate(&run);
         }
         events_wait(&run);
+        if (mu_clock_now().ms >= run.check_ms) {
+            if (!watch->may_continue() && !run.is_ending) {
+                result->how = MU_JOB_SIGNALLED;
+                result->rc = SIGTERM;
+                terminate(&run);
+            }
+            run.check_ms = mu_clock_now().ms + CHECK_MS;
+        }
         if (mu_clock_now().ms < run.next_ms) {
             continue;
         }

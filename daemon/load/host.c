@@ -174,10 +174,10 @@ cpu_read(struct mu_load_host *host, struct mu_load_counters *counters)
     }
 }
 
-static void
-memory_read(const struct mu_load_host *host, struct mu_load_counters *counters)
+void
+mu_load_host_read_memory(const char *proc, const struct mu_cgroup_hierarchy *memory,
+                         struct mu_load_counters *counters)
 {
-    const struct mu_cgroup_hierarchy *memory = &host->memory;
     const char *limit_file = memory->version == 1 ? "memory.limit_in_bytes" : "memory.max";
     int64_t limit = memory->version != 0 ? number_read(memory->directory, limit_file) : -1;
     int64_t total;
@@ -185,7 +185,7 @@ memory_read(const struct mu_load_host *host, struct mu_load_counters *counters)
     int64_t used;
     char text[256];
 
-    (void)mu_cgroup_read(host->proc, "meminfo", text, sizeof(text));
+    (void)mu_cgroup_read(proc, "meminfo", text, sizeof(text));
     total = number_after(text, "MemTotal:") * 1024;
     available = number_after(text, "MemAvailable:") * 1024;
     if (limit > 0 && limit < total) {
@@ -226,7 +226,7 @@ mu_load_host_read(struct mu_load_host *host)
                                         .jobs_cpu_us = -1,
                                         .jobs_memory_bytes = -1};
 
-    memory_read(host, &counters);
+    mu_load_host_read_memory(host->proc, &host->memory, &counters);
     cpu_read(host, &counters);
     return counters;
 }

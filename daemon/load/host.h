@@ -24,4 +24,8 @@ void mu_load_host_init(struct mu_load_host *host, const char *proc);
 /* The time and the share of jobs are left to the caller. */
 struct mu_load_counters mu_load_host_read(struct mu_load_host *host);
 
+/* Sets only the total and the available memory; each is negative if it is unknown. */
+void mu_load_host_read_memory(const char *proc, const struct mu_cgroup_hierarchy *memory,
+                              struct mu_load_counters *counters);
+
 #endif /* MU_DAEMON_LOAD_HOST_H */

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/job/job_ceiling.h"
+
+#include <inttypes.h>
+
+#include "daemon/job/job_cgroup.h"
+#include "daemon/job/job_scope.h"
+#include "daemon/load/host.h"
+
+enum {
+    RESERVE_MIN = 96 << 20,
+    RESERVE_MAX = 512 << 20,
+    RESERVE_DIVISOR = 50, /* 2 % of the node's memory. */
+};
+
+/* Jobs get at least half of 'room', so that a small one runs even on a node that is nearly full. */
+static int64_t
+reserve_compute(int64_t total, int64_t room)
+{
+    const int64_t share = total / RESERVE_DIVISOR;
+    const int64_t reserve = share < RESERVE_MIN   ? RESERVE_MIN
+                            : share > RESERVE_MAX ? RESERVE_MAX
+                                                  : share;
+
+    return reserve < room / 2 ? reserve : room / 2;
+}
+
+bool
+mu_job_ceiling_update(const char *directory, bool is_slice)
+{
+    static int64_t configured; /* The limit, if the administrator has set it. */
+    const struct mu_cgroup_hierarchy *hierarchy = mu_job_cgroup_hierarchy(MU_JOB_CGROUP_MEMORY);
+    const char *file = hierarchy->version == 2 ? "memory.max" : "memory.limit_in_bytes";
+    struct mu_load_counters node;
+    int64_t limit;
+    int64_t used;
+    int64_t room;
+    int64_t reserve;
+    int rc;
+
+    if (mu_cgroup_read_counter(directory, file, NULL, &limit) < 0 ||
+        mu_cgroup_memory_bytes(hierarchy->version, directory, &used) < 0) {
+        return false;
+    }
+    mu_load_host_read_memory("/proc", hierarchy, &node);
+    if (node.memory_available_bytes < 0 || limit == configured) {
+        return true;
+    }
+    room = used + node.memory_available_bytes;
+    reserve = reserve_compute(node.memory_total_bytes, room);
+    if (imaxabs(limit - (room - reserve)) < reserve / 4) {
+        return true;
+    }
+    rc = is_slice ? mu_job_scope_has_memory_limit() : 0;
+    if (rc == 0) {
+        (void)mu_cgroup_write(directory, file, "%" PRId64, room - reserve);
+    }
+    configured = rc > 0 ? limit : 0;
+    return true;
+}

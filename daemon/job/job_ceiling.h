@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_DAEMON_JOB_JOB_CEILING_H
+#define MU_DAEMON_JOB_JOB_CEILING_H
+
+/* Job ceiling: limits the memory of all jobs of a node to what its services leave.
+ *
+ * A kernel that runs out of memory first evicts the code of every process, which stalls the node
+ * for longer than the cluster waits. At the limit of a cgroup, only its own processes suffer.
+ *
+ * Invariant: swap is not limited, and a MemoryMax= of musterjobs.slice is never overwritten. */
+
+#include <stdbool.h>
+
+/* Adapts the limit of 'directory', the memory cgroup of all jobs, to the memory that is available
+ * now. Returns false if that cgroup does not exist. */
+bool mu_job_ceiling_update(const char *directory, bool is_slice);
+
+#endif /* MU_DAEMON_JOB_JOB_CEILING_H */

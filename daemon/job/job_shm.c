@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "daemon/job/job_shm.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#define DIRECTORY "/dev/shm"
+
+enum {
+    RESERVE_MAX = 32 << 20,
+    RESERVE_DIVISOR = 16,
+    DEPTH_MAX = 16,
+    FILE_SIZE_MIN = 1 << 20,
+    BLOCK_SIZE = 512, /* The unit of stx_blocks. */
+};
+
+struct walk {
+    const struct mu_job_shm *run;
+    int64_t charged_bytes;
+    int64_t found_bytes;
+    bool removes;
+};
+
+/* Returns the bytes by which the free space falls short of the reserve, or 0. */
+static int64_t
+shortage_measure(void)
+{
+    struct statvfs space;
+    int64_t reserve;
+    int64_t shortage;
+
+    if (statvfs(DIRECTORY, &space) < 0) {
+        return 0;
+    }
+    reserve = (int64_t)space.f_blocks * (int64_t)space.f_frsize / RESERVE_DIVISOR;
+    shortage = (reserve < RESERVE_MAX ? reserve : RESERVE_MAX) -
+               (int64_t)space.f_bavail * (int64_t)space.f_frsize;
+    return shortage > 0 ? shortage : 0;
+}
+
+/* Before Linux 5.18, a tmpfs has no time of creation. */
+static bool
+is_of_run(const struct mu_job_shm *run, const struct statx *file)
+{
+    const struct statx_timestamp created =
+        file->stx_mask & STATX_BTIME ? file->stx_btime : file->stx_ctime;
+
+    return S_ISREG(file->stx_mode) && file->stx_uid == run->uid &&
+           file->stx_blocks >= FILE_SIZE_MIN / BLOCK_SIZE &&
+           (created.tv_sec == run->started.tv_sec ? (long)created.tv_nsec >= run->started.tv_nsec
+                                                  : created.tv_sec > run->started.tv_sec);
+}
+
+/* The kernel grants a write lease only on a file that no other process has open or mapped. */
+static bool
+unused_file_remove(int directory_fd, const char *name)
+{
+    const int fd = openat(directory_fd, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    bool is_removed;
+
+    if (fd < 0) {
+        return false;
+    }
+    /* The default signal for a broken lease would end this process. */
+    is_removed = fcntl(fd, F_SETSIG, SIGURG) == 0 && fcntl(fd, F_SETLEASE, F_WRLCK) == 0 &&
+                 unlinkat(directory_fd, name, 0) == 0;
+    (void)close(fd);
+    return is_removed;
+}
+
+/* Any user can write there, so no link is followed. */
+static void
+/* NOLINTNEXTLINE(misc-no-recursion): DEPTH_MAX bounds the depth. */
+directory_walk(struct walk *walk, int parent_fd, const char *name, int depth)
+{
+    const int fd = openat(parent_fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    DIR *entries = fd < 0 ? NULL : fdopendir(fd);
+    const struct dirent *entry;
+    struct statx file;
+
+    while (entries && (entry = readdir(entries))) {
+        int64_t bytes;
+
+        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
+            statx(fd, entry->d_name, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS | STATX_BTIME, &file) <
+                0 ||
+            (file.stx_attributes & STATX_ATTR_MOUNT_ROOT)) {
+            continue;
+        }
+        bytes = (int64_t)file.stx_blocks * BLOCK_SIZE;
+        if (S_ISDIR(file.stx_mode) && depth < DEPTH_MAX) {
+            directory_walk(walk, fd, entry->d_name, depth + 1);
+        } else if (is_of_run(walk->run, &file) &&
+                   walk->found_bytes + bytes <= walk->charged_bytes &&
+                   (!walk->removes || unused_file_remove(fd, entry->d_name))) {
+            walk->found_bytes += bytes;
+        }
+    }
+    (void)(entries ? closedir(entries) : close(fd));
+}
+
+/* The kernel updates the counters of a cgroup in batches, so the charge gets a margin. */
+static int64_t
+files_walk(const struct mu_job_shm *run, bool removes)
+{
+    const int64_t charged_bytes = mu_job_confine_shared_bytes(run->confinement);
+    struct walk walk = {
+        .run = run, .charged_bytes = charged_bytes + charged_bytes / 8, .removes = removes};
+
+    if (charged_bytes > 0) {
+        directory_walk(&walk, AT_FDCWD, DIRECTORY, 0);
+    }
+    return walk.found_bytes;
+}
+
+bool
+mu_job_shm_is_filled(const struct mu_job_shm *run)
+{
+    const int64_t shortage = shortage_measure();
+
+    return shortage > 0 && files_walk(run, false) >= shortage;
+}
+
+void
+mu_job_shm_remove_files(const struct mu_job_shm *run)
+{
+    (void)files_walk(run, true);
+}
