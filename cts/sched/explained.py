@@ -89,7 +89,8 @@ def left_where_it_went(case):
 def started_only_in_name(case):
     """What runs on too many nodes, under multiple-active=stop_unexpected, and
     is to run on none of them has to be started there. Pacemaker 2.1.5 takes
-    it for what runs already and starts it only in the next plan."""
+    it for what runs already and starts it only in the next plan. So it does
+    with an instance that has failed where it is to stay."""
     pairs = [pair for pair in case.cib.iter("nvpair")
              if pair.get("name") == "multiple-active" and
              pair.get("value") == "stop_unexpected"]

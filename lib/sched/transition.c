@@ -147,14 +147,13 @@ is_expected(const struct mu_sched_resource *resource, uint32_t node)
 }
 
 /* A failure can require the stop of the instance that was to stay. Pacemaker then omits the start,
- * but it has no stateless resources. */
+ * and starts the dependents without the resource. */
 static bool
-is_stateless_restart(const struct mu_sched_resource *resource, uint32_t node)
+is_failed_in_place(const struct mu_sched_resource *resource, uint32_t node)
 {
     const struct mu_sched_action *stop = mu_action_find(resource, mu_key(MU_VERB_STOP), node);
 
-    return resource->traits->is_stateless && resource->is_failed && stop &&
-           !mu_action_has(stop, MU_FLAG_OPTIONAL);
+    return resource->is_failed && stop && !mu_action_has(stop, MU_FLAG_OPTIONAL);
 }
 
 static void
@@ -176,7 +175,7 @@ start_on(struct mu_sched *sched, struct mu_sched_resource *resource,
             mu_explain_blame_placement(sched, start);
         }
     }
-    if (is_expected(resource, node) && !is_stateless_restart(resource, node)) {
+    if (is_expected(resource, node) && !is_failed_in_place(resource, node)) {
         start->flags |= MU_FLAG_PSEUDO;
     }
 }
