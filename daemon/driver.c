@@ -13,6 +13,7 @@
 #include "api/node_query.h"
 #include "base/arena.h"
 #include "base/panic.h"
+#include "base/size.h"
 #include "base/text.h"
 #include "daemon/api/api.h"
 #include "daemon/api/ipc.h"
@@ -351,6 +352,29 @@ core_step(struct mu_driver *driver, const struct mu_event *event, struct mu_effe
     mu_crash_file_write(mu_crash_loop_get_record(driver->core));
 }
 
+static void
+unit_permits_update(struct mu_driver *driver)
+{
+    const struct mu_state *state = mu_core_get_state(driver->core);
+    const struct mu_state_node *node =
+        mu_core_get_phase(driver->core) == MU_CORE_ACTIVE
+            ? mu_state_find_node(state, mu_core_get_node_id(driver->core))
+            : NULL;
+
+    /* Until a node has joined, its history is that of an earlier daemon. */
+    if (node && (node->state == MU_NODE_STATE_ACTIVE || node->state == MU_NODE_STATE_LEAVING) &&
+        mu_unit_permits_refresh(&driver->unit_permits, state, node)) {
+        const struct mu_unit_permit *permits;
+        struct mu_arena arena;
+        size_t count;
+
+        mu_arena_init(&arena, MU_SIZE_GIB(1));
+        permits = mu_unit_permits_list(&arena, state, node, &count);
+        mu_exec_set_unit_permits(driver->exec, permits, count);
+        mu_arena_done(&arena);
+    }
+}
+
 void
 mu_driver_step(struct mu_driver *driver, struct mu_event *event)
 {
@@ -389,6 +413,7 @@ mu_driver_step(struct mu_driver *driver, struct mu_event *event)
     mu_recording_record_step(driver->recording, event->wall_ms);
     mu_pcmk_files_update(driver->pcmk_files);
     mu_guard_link_update(driver->guard);
+    unit_permits_update(driver);
     mu_loop_timer_arm(&driver->deadline, mu_core_deadline(driver->core));
     arm_once(&driver->trim, TRIM_DELAY_MS);
     mu_link_monitor_update(driver->links); /* Last, because it can make another step. */

@@ -15,6 +15,7 @@
 #include "daemon/store/identity.h"
 #include "daemon/store/store.h"
 #include "node/core.h"
+#include "node/unit_permits.h"
 
 struct mu_driver {
     struct mu_driver_config config;
@@ -57,6 +58,7 @@ struct mu_driver {
     struct mu_drills *drills;
     struct mu_readings_keeper *readings;
     struct mu_link_monitor *links;
+    struct mu_unit_permits_source unit_permits;
     struct mu_load_sampler *sampler;
     uint64_t next_request;               /* Number of the next request of a client. */
     struct mu_instant now;               /* Of the newest event. */

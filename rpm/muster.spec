@@ -315,6 +315,7 @@ fi
 %config(noreplace) %{_sysconfdir}/logrotate.d/muster
 %config(noreplace) %{_sysconfdir}/needrestart/conf.d/muster.conf
 %config(noreplace) %{_sysconfdir}/pam.d/muster-job
+%{units}-generators/muster-generator
 %{units}/libpod-.scope.d
 %{units}/muster-guard-pre.target
 %{units}/muster-guard-restart.service

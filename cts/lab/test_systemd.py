@@ -15,7 +15,7 @@ import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from booted import BUILD, WAIT_S, Machine, install_into  # noqa: E402
+from booted import BUILD, WAIT_S, Machine, boot_cluster, install_into  # noqa: E402
 from lab import SKIPPED, run_tests  # noqa: E402
 
 KINDS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../lib/base/log_kind.def")
@@ -88,7 +88,10 @@ class Systemd(unittest.TestCase):
 
     def test_cluster_restarts_units_itself_and_at_once(self):
         """Restart=always would hide the failure: the drop-in takes it away."""
+        self.machine.run("cd /etc/systemd/system && mkdir -p test-good.service.d && printf "
+                         "'[Service]\\nRestart=always\\n' >test-good.service.d/override.conf")
         self.units("test-good:start")
+        self.assertEqual(self.machine.run("systemctl show -P Restart test-good"), "no")
         steps = "test-good:monitor test-good:wait test-good:monitor"
         process = subprocess.Popen(
             ["nsenter", "-t", str(self.machine.init), "-a", "exec_run",
@@ -317,7 +320,7 @@ class Systemd(unittest.TestCase):
         machine = Machine()
         self.addCleanup(machine.end)
         machine.make()
-        type(self).install_into(machine)
+        install_into(machine)
         note = "/bin/sh -c 'echo %s >>/var/log/order'"
         machine.write("etc/systemd/system/test-net.service",
                       "[Unit]\nBefore=network.target network-online.target\n"
@@ -364,6 +367,103 @@ class Systemd(unittest.TestCase):
         with open(machine.path("var/log/order"), encoding="ascii") as file:
             self.assertRegex(" ".join(file.read().split()), "^unit job musterd corosync-qdevice "
                              "corosync (muster-guard ){2,}network$")
+
+
+class ExclusiveUnits(unittest.TestCase):
+    """A pair with a group as "muster protect" writes it. The tests run in order."""
+
+    UNITS = {
+        "app.socket": "[Socket]\nListenStream=7000\n",
+        # It never accepts, so one client keeps activating it. Its worker ignores SIGTERM.
+        "app.service": "[Unit]\nAfter=multi-user.target\n[Service]\nKillMode=process\n"
+                       "TimeoutStopSec=1\nExecStart=/bin/sh -c "
+                       "'env --ignore-signal=TERM sleep 70001 & exec sleep 70002'\n"
+                       "[Install]\nWantedBy=test.target\n",
+        "legacy.service": "[Service]\nType=forking\nRemainAfterExit=yes\nGuessMainPID=no\n"
+                          "KillMode=none\nExecStart=/bin/sh -c 'sleep 70003 &'\n",
+        "rules.service": "[Unit]\nAfter=musterd.service\n"
+                         "[Service]\nType=forking\nRemainAfterExit=yes\nExecStart=/bin/true\n",
+        "job.timer": "[Timer]\nOnActiveSec=1ms\nAccuracySec=1ms\n",
+        "job.service": "[Service]\nType=oneshot\nExecStart=/bin/sleep 70004\n",
+    }
+    PROCESSES = "pgrep -fx 'sleep 7000.|/bin/sleep 70004' || true"
+    RESTART = "systemctl restart rules && systemctl show -P ActiveState rules"
+
+    @classmethod
+    def setUpClass(cls):
+        files = {f"etc/systemd/system/{name}": text for name, text in cls.UNITS.items()}
+        members = {"socket": "app.socket", "app-service": "app", "rules": "rules",
+                   "job": "job.timer", "legacy": "legacy"}
+        files["root/app.crm"] = "".join(
+            f"primitive {name} systemd:{unit} op monitor interval=2s\n"
+            for name, unit in members.items()
+        ) + f"group app {' '.join(members)} meta failure-backoff=10s\nlocation home app inf: node1\n"
+        _, (cls.one, cls.two) = boot_cluster(2, cls.addClassCleanup, files)
+        cls.one.run("muster configure property fencing-enabled=false && "
+                    "muster configure load update /root/app.crm")
+
+    def settle(self, machine):
+        """Returns the processes of the group."""
+        machine.wait(f"muster wait --timeout 5 && test $( ({self.PROCESSES}) | wc -l) = 4",
+                     "the group runs")
+        return machine.run(self.PROCESSES)
+
+    def test_1_a_standby_skips_starts_except_in_maintenance(self):
+        before = self.settle(self.one)
+        self.two.wait("systemctl cat rules | grep ^Condition", "systemd has reloaded")
+        self.two.run("systemctl restart app app.socket job.timer legacy")
+        self.assertEqual(self.two.run("systemctl show -P ConditionResult app"), "no")
+        self.assertEqual(self.two.run(self.PROCESSES), "")
+        self.two.run("muster --wait resource maintenance app on")
+        self.assertEqual(self.two.run(self.RESTART), "active")
+        self.two.run("muster --wait resource maintenance app off")
+        self.two.wait("! systemctl is-active rules", "the second instance is stopped")
+        self.assertEqual(self.settle(self.one), before)
+
+    def test_2_a_joining_node_stops_its_own_instance(self):
+        before = self.settle(self.one)
+        self.two.run("systemctl stop musterd")
+        self.assertEqual(self.two.run(self.RESTART), "inactive")
+        self.two.run("systemctl disable musterd && rm -r /etc/muster/units && "
+                     "systemctl start app legacy job.timer && systemctl is-active app && "
+                     "systemctl enable --now musterd")
+        self.two.wait(f'test -z "$({self.PROCESSES})"', "the second instance is stopped")
+        self.assertEqual(self.settle(self.one), before)
+
+    def test_3_a_move_leaves_no_process_and_needs_no_dbus(self):
+        self.settle(self.one)
+        self.one.run("bash -c ': </dev/tcp/127.0.0.1/7000' && systemctl daemon-reexec && "
+                     "systemctl stop --job-mode=ignore-dependencies dbus.socket dbus.service && "
+                     "muster --wait node standby node1")
+        self.settle(self.two)
+        self.assertEqual(self.one.run(self.PROCESSES), "")
+        self.one.run("muster --wait node online node1")
+        self.settle(self.one)
+        self.one.run("systemctl start dbus")
+        self.assertEqual(self.one.run("journalctl -q -u musterd | grep 'of resource.*failed'",
+                                      check=False), "")
+
+    def test_4_a_dead_daemon_of_an_active_unit_is_recovered(self):
+        self.settle(self.one)
+        pid = self.one.run("pgrep -fx 'sleep 70003'")
+        self.one.run(f"kill -KILL {pid}")
+        self.one.wait(f"pgrep -fx 'sleep 70003' | grep -vx {pid}", "the daemon runs again")
+
+    def test_5_a_shutdown_has_no_cycle_and_a_boot_starts_nothing(self):
+        self.settle(self.one)
+        self.one.run("mkdir -p /var/log/journal && journalctl --flush && "
+                     "systemctl enable app muster-web && systemctl start multi-user.target && "
+                     "systemctl poweroff --no-block")
+        self.one.process.wait(timeout=WAIT_S)
+        self.settle(self.two)
+        self.assertTrue(self.one.boot())
+        self.assertNotIn("ordering cycle", self.one.run("journalctl -q -o cat _PID=1"))
+        self.assertEqual(self.one.run(f"systemctl start app; {self.PROCESSES}"), "")
+
+    def test_6_a_deleted_resource_is_released(self):
+        self.two.run("muster --wait resource stop app && muster --wait configure delete rules")
+        self.assertEqual(self.two.run(self.RESTART), "active")
+        self.assertNotIn("rules", self.two.run("ls /etc/muster/units"))
 
 
 class UnitWithSlowStop(unittest.TestCase):

@@ -503,7 +503,7 @@ has_drop_in(const char *unit)
     char text[256] = "";
     FILE *file;
 
-    snprintf(path, sizeof(path), "%s/%s.service.d/50-muster.conf", stage.folder,
+    snprintf(path, sizeof(path), "%s/%s.service.d/zz-muster.conf", stage.folder,
              unit);
     file = fopen(path, "re");
     if (!file) {

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,8 +13,11 @@
 
 #include "base/panic.h"
 #include "base/text.h"
+#include "daemon/exec/agent_gate.h"
 #include "daemon/exec/agent_unit.h"
 #include "daemon/exec/agent_watch.h"
+#include "daemon/exec/unit_state.h"
+#include "model/names.h"
 #include "model/params.h"
 #include "sys/clock.h"
 #include "sys/log.h"
@@ -24,7 +28,9 @@ enum {
     REVIVALS_MAX = 3, /* More than that is no coincidence, but a trigger. */
     RELEASE_DELAY_MS = 2000,
     PATH_SIZE = 512,
-    STATE_SIZE = 32,
+    JOB_POLL_MS = 5000,  /* The signal for the end of a job can get lost in a daemon-reexec. */
+    EXIT_POLL_MS = 50,
+    DAEMON_AGE_MS = 10000, /* A younger process might only be finishing the start. */
 };
 
 static const char service_name[] = "org.freedesktop.systemd1";
@@ -44,6 +50,7 @@ enum step {
     STEP_RELOAD, /* Wait until systemd has read the drop-in. */
     STEP_JOB,    /* Ask for the job, then wait for its end. */
     STEP_JUDGE,  /* Read the states again. */
+    STEP_PROCESSES, /* List what is in its control group. */
     STEP_ANSWER, /* The result stands, and is due. */
 };
 
@@ -65,8 +72,10 @@ struct mu_agent_systemd {
     struct mu_agent_systemd_op *ops;
     struct release *releases;
     struct mu_agent_watches watches;
+    struct mu_agent_gates gates;
     uint64_t reload_asked;   /* Counts changes of drop-ins. */
     uint64_t reload_covered; /* By the reload in flight; 0: none is. */
+    uint64_t reload_done;    /* Covered by the last reload. */
     sd_bus_slot *reload_slot;
     bool is_reload_due;
     struct mu_loop_timer reload_timer; /* When the next one begins. */
@@ -84,18 +93,19 @@ struct mu_agent_systemd_op {
     char unit[MU_NAME_SIZE_MAX + 16]; /* With its suffix. */
     char unit_path[PATH_SIZE];        /* Object on the bus. */
     char job_path[PATH_SIZE];         /* Empty: none yet. */
-    char load_state[STATE_SIZE];
-    char active_state[STATE_SIZE];
-    char sub_state[STATE_SIZE];
-    uint32_t queued_job;        /* The unit's job, of any client; 0: none. */
-    int64_t start_ms;           /* TimeoutStartSec; 0: unknown or infinite. */
-    int64_t stop_ms;            /* TimeoutStopSec; 0: unknown or infinite. */
+    struct mu_unit_state state;
+    struct mu_unit_triggers triggers; /* Of the requested unit. */
+    size_t targets_done;        /* If not 0, 'unit' is one that the requested unit triggers. */
+    struct mu_instant begun;
+    int64_t timeout_ms;
+    int64_t empty_wall_ms;      /* The activation that was found without a process. */
+    int last_signal;            /* Sent to the remaining processes; 0: none. */
+    bool is_exclusive;
+    bool is_eviction;           /* A monitor that has become a stop. */
     unsigned revivals_count;    /* How often it was active after a stop. */
     bool is_recurring;
     bool was_active;            /* Before the job. */
     bool is_urged;              /* The job was told not to wait. */
-    int is_outdated;            /* Its files are newer than what systemd has
-                                   read; an int for sd-bus. */
     uint64_t reload_needed;     /* This reload or a later one will do. */
     sd_bus_slot *slot;          /* Of the call in flight, or null. */
     struct mu_loop_timer timer; /* Takes the next step. */
@@ -132,6 +142,7 @@ on_reloaded(sd_bus_message *message, void *user, sd_bus_error *error)
     (void)error;
     systemd->reload_slot = sd_bus_slot_unref(systemd->reload_slot);
     systemd->reload_covered = 0;
+    systemd->reload_done = covered;
     if (sd_bus_message_is_method_error(message, NULL)) {
         mu_log(MU_TRACE_WARNING, "cannot reload the systemd configuration: %s",
                sd_bus_message_get_error(message)->message);
@@ -250,6 +261,7 @@ on_bus_broken(void *user)
     struct mu_agent_systemd *systemd = user;
 
     mu_log(MU_TRACE_WARNING, "lost the connection to systemd; reconnecting");
+    mu_agent_watch_report_all(&systemd->watches);
     for (struct mu_agent_systemd_op *op = systemd->ops; op; op = op->next) {
         if (op->step != STEP_ANSWER) {
             op->slot = sd_bus_slot_unref(op->slot);
@@ -269,6 +281,7 @@ mu_agent_systemd_new(const struct mu_agent_systemd_config *config)
         systemd->config = *config;
         systemd->watches.changed = config->changed;
         systemd->watches.user = config->user;
+        systemd->gates = (struct mu_agent_gates){.systemd = systemd, .config = &systemd->config};
         systemd->fd = -1;
         mu_loop_timer_init(&systemd->reload_timer, config->loop,
                            on_reload_timer, systemd);
@@ -293,7 +306,7 @@ static void
 op_result(struct mu_agent_systemd_op *op, enum mu_op_end end, int32_t rc)
 {
     op->end = end;
-    op->rc = rc;
+    op->rc = op->is_eviction && rc == MU_RC_OK ? MU_RC_NOT_RUNNING : rc;
     op_step_soon(op, STEP_ANSWER, 0);
 }
 
@@ -305,6 +318,7 @@ on_job_removed(sd_bus_message *message, void *user, sd_bus_error *error)
     const char *path;
     const char *unit;
     const char *result;
+    bool is_ours = false;
     uint32_t id;
 
     (void)error;
@@ -317,6 +331,8 @@ on_job_removed(sd_bus_message *message, void *user, sd_bus_error *error)
             continue;
         }
         op->job_path[0] = '\0';
+        op->slot = sd_bus_slot_unref(op->slot);
+        is_ours = true;
         if (strcmp(result, "done") == 0 || strcmp(result, "skipped") == 0) {
             op_step_soon(op, STEP_JUDGE, 0);
             continue;
@@ -336,7 +352,24 @@ on_job_removed(sd_bus_message *message, void *user, sd_bus_error *error)
                   op->unit, result, op->unit);
         op_result(op, MU_OP_END_EXITED, 1);
     }
+    if (!is_ours) {
+        mu_agent_gate_note_job(mu_agent_gates_find(&systemd->gates, unit));
+    }
     return 0;
+}
+
+static int
+bus_open(const char *address, bool has_broker, sd_bus **ret_bus)
+{
+    int rc = sd_bus_new(ret_bus);
+
+    rc = rc < 0 ? rc : sd_bus_set_address(*ret_bus, address);
+    rc = rc < 0 ? rc : sd_bus_set_bus_client(*ret_bus, has_broker);
+    rc = rc < 0 ? rc : sd_bus_start(*ret_bus);
+    if (rc < 0) {
+        *ret_bus = sd_bus_unref(*ret_bus);
+    }
+    return rc;
 }
 
 static int
@@ -348,21 +381,16 @@ bus_connect(struct mu_agent_systemd *systemd)
     if (systemd->bus) {
         return 0;
     }
-    if (systemd->config.bus_address[0] == '\0') {
-        /* A bus without systemd behind it would never answer. */
-        rc =
-            mu_agent_unit_is_systemd_here() ? sd_bus_open_system(&bus) : -ENXIO;
+    if (systemd->config.bus_address[0] != '\0') {
+        rc = bus_open(systemd->config.bus_address, true, &bus);
+    } else if (!mu_agent_unit_is_systemd_here()) {
+        rc = -ENXIO; /* A bus without systemd behind it would never answer. */
     } else {
-        rc = sd_bus_new(&bus);
-        if (rc >= 0) {
-            rc = sd_bus_set_address(bus, systemd->config.bus_address);
-        }
-        if (rc >= 0) {
-            rc = sd_bus_set_bus_client(bus, 1);
-        }
-        if (rc >= 0) {
-            rc = sd_bus_start(bus);
-        }
+        /* D-Bus might stay down, and a stop that times out gets the node fenced. So once D-Bus has
+         * failed, the socket that systemctl uses takes its place. */
+        rc = systemd->was_connected ? -ENOTCONN : sd_bus_open_system(&bus);
+        rc = rc < 0 ? bus_open("unix:path=/run/systemd/private", false, &bus) : rc;
+        rc = rc < 0 ? sd_bus_open_system(&bus) : rc;
     }
     if (rc >= 0) {
         rc = sd_bus_match_signal_async(bus, NULL, service_name, manager_path,
@@ -381,6 +409,9 @@ bus_connect(struct mu_agent_systemd *systemd)
     }
     systemd->bus = bus;
     systemd->was_connected = true;
+    if (systemd->reload_asked > systemd->reload_done) {
+        reload_soon(systemd);
+    }
     bus_update(systemd);
     return 0;
 }
@@ -394,6 +425,27 @@ op_called(struct mu_agent_systemd_op *op, int rc)
     } else {
         bus_update(op->systemd);
     }
+}
+
+/* Completes the stop of one unit, and continues with the next unit that it triggers. One that the
+ * cluster runs has a stop of its own. */
+static void
+stop_continue(struct mu_agent_systemd_op *op)
+{
+    char *const *targets = op->is_exclusive ? op->triggers.targets : NULL;
+
+    while (targets && targets[op->targets_done]) {
+        const char *unit = targets[op->targets_done++];
+
+        if (op->is_eviction || !mu_agent_watch_has_unit(&op->systemd->watches, unit)) {
+            (void)mu_text_format(op->unit, sizeof(op->unit), "%s", unit);
+            op->revivals_count = 0;
+            op->last_signal = 0;
+            op_step_soon(op, STEP_BEGIN, 0);
+            return;
+        }
+    }
+    op_result(op, MU_OP_END_EXITED, 0);
 }
 
 /* Tells whether a call was answered with an error, and deals with it: what
@@ -422,7 +474,7 @@ op_refused(struct mu_agent_systemd_op *op, sd_bus_message *message)
     if (sd_bus_error_has_name(error, "org.freedesktop.systemd1.NoSuchUnit") ||
         sd_bus_error_has_name(error, SD_BUS_ERROR_INVALID_ARGS)) {
         if (op->verb == VERB_STOP) {
-            op_result(op, MU_OP_END_EXITED, 0);
+            stop_continue(op);
             return true;
         }
         op_reason(op, "there is no unit %s: %s", op->unit, error->message);
@@ -477,71 +529,16 @@ op_begin(struct mu_agent_systemd_op *op)
                                            on_loaded, op, "s", op->unit));
 }
 
-static int
-timeout_read(sd_bus_message *message, int64_t *ret_ms)
-{
-    uint64_t timeout_us = 0;
-    int rc = sd_bus_message_read(message, "v", "t", &timeout_us);
-
-    *ret_ms = timeout_us == UINT64_MAX ? 0 : (int64_t)(timeout_us / 1000);
-    return rc;
-}
-
-/* Picks what we want to know out of all properties of a unit. */
-static int
-states_read(struct mu_agent_systemd_op *op, sd_bus_message *message)
-{
-    struct {
-        const char *name;
-        char *value;
-    } wanted[] = {
-        {"LoadState", op->load_state},
-        {"ActiveState", op->active_state},
-        {"SubState", op->sub_state},
-    };
-    int rc = sd_bus_message_enter_container(message, 'a', "{sv}");
-
-    while (rc >= 0 && sd_bus_message_enter_container(message, 'e', "sv") > 0) {
-        const char *name;
-        const char *value;
-        size_t i = 0;
-
-        rc = sd_bus_message_read(message, "s", &name);
-        while (rc >= 0 && i < 3 && strcmp(wanted[i].name, name) != 0) {
-            i++;
-        }
-        if (rc >= 0 && i < 3) {
-            rc = sd_bus_message_read(message, "v", "s", &value);
-            if (rc >= 0) {
-                (void)mu_text_format(wanted[i].value, STATE_SIZE, "%s", value);
-            }
-        } else if (rc >= 0 && strcmp(name, "NeedDaemonReload") == 0) {
-            rc = sd_bus_message_read(message, "v", "b", &op->is_outdated);
-        } else if (rc >= 0 && strcmp(name, "Job") == 0) {
-            rc = sd_bus_message_read(message, "v", "(uo)", &op->queued_job, &value);
-        } else if (rc >= 0 && strcmp(name, "TimeoutStartUSec") == 0) {
-            rc = timeout_read(message, &op->start_ms);
-        } else if (rc >= 0 && strcmp(name, "TimeoutStopUSec") == 0) {
-            rc = timeout_read(message, &op->stop_ms);
-        } else if (rc >= 0 && strcmp(name, "TimeoutUSec") == 0) { /* Mounts, sockets and swap. */
-            rc = timeout_read(message, &op->stop_ms);
-            op->start_ms = op->stop_ms;
-        } else if (rc >= 0) {
-            rc = sd_bus_message_skip(message, "v");
-        }
-        if (rc >= 0) {
-            rc = sd_bus_message_exit_container(message);
-        }
-    }
-    return rc;
-}
-
 static bool
 is_active(const struct mu_agent_systemd_op *op)
 {
-    return strcmp(op->active_state, "active") == 0 ||
-           strcmp(op->active_state, "reloading") == 0 ||
-           strcmp(op->active_state, "refreshing") == 0;
+    return mu_unit_state_is_active(&op->state);
+}
+
+static struct mu_agent_gate *
+gate_find(const struct mu_agent_systemd_op *op)
+{
+    return mu_agent_gates_find(&op->systemd->gates, op->unit);
 }
 
 /* Gives the unit back when it is stopped: whoever starts it from now on wants
@@ -626,7 +623,7 @@ release_schedule(const struct mu_agent_systemd_op *op)
 static bool
 is_restarting(const struct mu_agent_systemd_op *op)
 {
-    return op->queued_job != 0 &&
+    return op->state.queued_job != 0 &&
            mu_agent_unit_is_taken(op->systemd->config.drop_in_folder, op->unit);
 }
 
@@ -635,8 +632,134 @@ is_restarting(const struct mu_agent_systemd_op *op)
 static bool
 has_crashed(const struct mu_agent_systemd_op *op)
 {
-    return op->is_recurring && op->queued_job == 0 &&
-           strcmp(op->active_state, "deactivating") == 0;
+    return op->is_recurring && op->state.queued_job == 0 &&
+           strcmp(op->state.active_state, "deactivating") == 0;
+}
+
+/* A script that stops a unit usually starts it again. A recovery would cancel that start, or run
+ * the service in the middle of its upgrade. */
+static bool
+awaits_outside_start(const struct mu_agent_systemd_op *op)
+{
+    const struct mu_agent_gate *gate = gate_find(op);
+
+    return gate && op->is_recurring && strcmp(op->state.active_state, "inactive") == 0 &&
+           strcmp(op->state.load_state, "loaded") == 0 &&
+           !mu_instant_is_due(gate->restart_deadline, mu_clock_now());
+}
+
+/* While its socket listens, any client starts the service again. The stop of the socket ends that. */
+static bool
+has_cluster_trigger(const struct mu_agent_systemd_op *op)
+{
+    char *const *source = op->is_exclusive && op->targets_done == 0 ? op->triggers.sources : NULL;
+
+    for (; source && *source; source++) {
+        if (mu_agent_gate_forbids(mu_agent_gates_find(&op->systemd->gates, *source)) ||
+            mu_agent_unit_is_taken(op->systemd->config.drop_in_folder, *source)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void
+stop_judge(struct mu_agent_systemd_op *op, bool is_moving)
+{
+    const bool is_revived = op->step == STEP_JUDGE && (op->state.queued_job != 0 || is_active(op));
+
+    if (is_revived && has_cluster_trigger(op)) {
+        op_result(op, MU_OP_END_EXITED, 0);
+    } else if (is_revived && (op->state.queued_job != 0 || op->revivals_count++ < REVIVALS_MAX)) {
+        /* A restart has followed the stop. Its job might wait for this daemon to
+         * exit, so it is replaced instead of awaited. */
+        op_step_soon(op, STEP_JOB, RETRY_MS);
+    } else if (is_moving) {
+        op_step_soon(op, op->step, RETRY_MS);
+    } else if (is_active(op)) {
+        op_reason(op, "%s is %s after it was stopped", op->unit, op->state.active_state);
+        op_result(op, MU_OP_END_EXITED, 1);
+    } else if (op->is_exclusive) {
+        op_step_soon(op, STEP_PROCESSES, 0);
+    } else {
+        release_schedule(op);
+        op_result(op, MU_OP_END_EXITED, 0);
+    }
+}
+
+/* Does what KillMode=control-group would have done, in time for the stop to succeed. */
+static void
+processes_kill(struct mu_agent_systemd_op *op)
+{
+    const int64_t age_ms = mu_clock_now().ms - op->begun.ms;
+    const bool is_late =
+        age_ms >= op->timeout_ms / 2 || (op->state.stop_ms > 0 && age_ms >= op->state.stop_ms);
+    const int number = is_late && op->last_signal != 0 ? SIGKILL : SIGTERM;
+    const bool is_new = number != op->last_signal;
+
+    if (is_new) {
+        mu_log(MU_TRACE_WARNING, "unit \"%s\" has left processes after its stop; sending %s",
+               op->unit, number == SIGKILL ? "SIGKILL" : "SIGTERM");
+    }
+    if (is_new || number == SIGKILL) {
+        op->last_signal = number;
+        op_called(op, sd_bus_call_method_async(op->systemd->bus, NULL, service_name, manager_path,
+                                               manager_interface, "KillUnit", NULL, NULL, "ssi",
+                                               op->unit, "all", number));
+    }
+    op_step_soon(op, STEP_JUDGE, is_new ? EXIT_POLL_MS : RETRY_MS);
+}
+
+/* With RemainAfterExit, a unit stays active without its daemon. One that only sets something up
+ * has the same settings, so only the loss of a process is a failure. */
+static void
+daemon_judge(struct mu_agent_systemd_op *op, bool has_processes)
+{
+    struct mu_agent_gate *gate = gate_find(op);
+
+    if (gate && gate->has_daemon && !has_processes) {
+        /* A restart might have begun since the state was read. */
+        if (op->empty_wall_ms != op->state.active_wall_ms || op->state.queued_job != 0) {
+            op->empty_wall_ms = op->state.active_wall_ms;
+            op_step_soon(op, STEP_JUDGE, EXIT_POLL_MS);
+            return;
+        }
+        op_reason(op, "%s is active, but its processes have exited", op->unit);
+        op_result(op, MU_OP_END_EXITED, 1);
+        return;
+    }
+    if (gate && has_processes && strcmp(op->state.active_state, "active") == 0) {
+        gate->has_daemon |= strcmp(op->state.type, "forking") == 0 ||
+                            mu_clock_wall_ms() - op->state.active_wall_ms >= DAEMON_AGE_MS;
+    }
+    op_result(op, MU_OP_END_EXITED, 0);
+}
+
+static int
+on_processes(sd_bus_message *message, void *user, sd_bus_error *error)
+{
+    struct mu_agent_systemd_op *op = user;
+    /* systemd unloads a stopped unit only if its control group is empty. */
+    const bool is_unloaded =
+        sd_bus_message_is_method_error(message, "org.freedesktop.systemd1.NoSuchUnit") > 0;
+    bool has_processes;
+
+    (void)error;
+    op->slot = sd_bus_slot_unref(op->slot);
+    if (!is_unloaded && op_refused(op, message)) {
+        return 0;
+    }
+    has_processes = !is_unloaded && sd_bus_message_enter_container(message, 'a', "(sus)") > 0 &&
+                    sd_bus_message_at_end(message, false) == 0;
+    if (op->verb != VERB_STOP) {
+        daemon_judge(op, has_processes);
+    } else if (has_processes) {
+        processes_kill(op);
+    } else {
+        release_schedule(op);
+        stop_continue(op);
+    }
+    return 0;
 }
 
 /* Turns states into the result; looks again while they are on the move. */
@@ -644,54 +767,45 @@ static void
 states_judge(struct mu_agent_systemd_op *op)
 {
     bool is_running = is_active(op);
-    bool is_moving = (strcmp(op->active_state, "activating") == 0 ||
-                      strcmp(op->active_state, "deactivating") == 0) &&
-                     strcmp(op->sub_state, "auto-restart") != 0 && !has_crashed(op);
+    bool is_moving = (strcmp(op->state.active_state, "activating") == 0 ||
+                      strcmp(op->state.active_state, "deactivating") == 0) &&
+                     strcmp(op->state.sub_state, "auto-restart") != 0 && !has_crashed(op);
 
-    /* A restart has followed the stop. Its job might wait for this daemon to
-     * exit, so it is replaced instead of awaited. */
-    if (op->verb == VERB_STOP && op->step == STEP_JUDGE &&
-        (op->queued_job != 0 || (is_running && op->revivals_count++ < REVIVALS_MAX))) {
-        op_step_soon(op, STEP_JOB, RETRY_MS);
-        return;
-    }
-    if (is_moving || (op->verb != VERB_STOP && !is_running && is_restarting(op))) {
-        op_step_soon(op, op->step, RETRY_MS);
-        return;
-    }
     if (op->verb == VERB_STOP) {
-        if (is_running) {
-            op_reason(op, "%s is %s after it was stopped", op->unit,
-                      op->active_state);
-        } else {
-            release_schedule(op);
-        }
-        op_result(op, MU_OP_END_EXITED, is_running ? 1 : 0);
+        stop_judge(op, is_moving);
+        return;
+    }
+    if (is_moving || (!is_running && (is_restarting(op) || awaits_outside_start(op)))) {
+        op_step_soon(op, op->step, RETRY_MS);
         return;
     }
     if (is_running) {
         mu_agent_watch_set(&op->systemd->watches, op->systemd->bus,
                            op->unit_path, op->resource);
-        op_result(op, MU_OP_END_EXITED, 0);
+        if (op->state.remains && gate_find(op)) {
+            op_step_soon(op, STEP_PROCESSES, 0);
+        } else {
+            op_result(op, MU_OP_END_EXITED, 0);
+        }
         return;
     }
-    if (strcmp(op->load_state, "not-found") == 0) {
+    if (strcmp(op->state.load_state, "not-found") == 0) {
         op_reason(op, "there is no unit %s", op->unit);
         op_result(op, MU_OP_END_NOT_INSTALLED, 5);
     } else if (op->verb == VERB_MONITOR) {
-        if (strcmp(op->active_state, "failed") == 0) {
+        if (strcmp(op->state.active_state, "failed") == 0) {
             op_reason(op, "%s has failed", op->unit);
-        } else if (strcmp(op->active_state, "inactive") != 0) {
-            op_reason(op, "%s is %s (%s)", op->unit, op->active_state,
-                      op->sub_state);
+        } else if (strcmp(op->state.active_state, "inactive") != 0) {
+            op_reason(op, "%s is %s (%s)", op->unit, op->state.active_state,
+                      op->state.sub_state);
         }
         op_result(op, MU_OP_END_EXITED, 7);
-    } else if (strcmp(op->load_state, "masked") == 0) {
+    } else if (strcmp(op->state.load_state, "masked") == 0) {
         op_reason(op, "%s is masked", op->unit);
         op_result(op, MU_OP_END_NOT_INSTALLED, 5);
     } else {
         op_reason(op, "%s is %s after it was started: see journalctl -u %s",
-                  op->unit, op->active_state, op->unit);
+                  op->unit, op->state.active_state, op->unit);
         op_result(op, MU_OP_END_EXITED, 1);
     }
 }
@@ -701,8 +815,9 @@ static void
 unit_take(struct mu_agent_systemd_op *op)
 {
     struct mu_agent_systemd *systemd = op->systemd;
-    int rc = mu_agent_unit_take(systemd->config.drop_in_folder, op->unit);
+    int rc = mu_agent_unit_take(systemd->config.drop_in_folder, op->unit, op->state.follows_daemon);
 
+    mu_agent_gate_open(gate_find(op));
     release_cancel(systemd, op->unit);
     if (rc < 0) {
         mu_log(MU_TRACE_WARNING,
@@ -710,7 +825,7 @@ unit_take(struct mu_agent_systemd_op *op)
                "systemd might stop the unit before musterd does",
                op->unit, strerror(-rc));
     }
-    if (rc > 0 || (op->is_outdated && op->verb == VERB_START)) {
+    if (rc > 0 || (op->state.is_outdated && op->verb == VERB_START)) {
         op->reload_needed = ++systemd->reload_asked;
         reload_soon(systemd);
     } else if (systemd->is_reload_due || systemd->reload_covered > 0) {
@@ -722,9 +837,21 @@ unit_take(struct mu_agent_systemd_op *op)
 static void
 states_decide(struct mu_agent_systemd_op *op)
 {
-    bool is_loaded = strcmp(op->load_state, "not-found") != 0 &&
-                     strcmp(op->load_state, "masked") != 0;
+    bool is_loaded = strcmp(op->state.load_state, "not-found") != 0 &&
+                     strcmp(op->state.load_state, "masked") != 0;
 
+    op->is_exclusive |= gate_find(op) != NULL;
+    if (op->verb == VERB_MONITOR && mu_agent_gate_forbids(gate_find(op)) &&
+        !mu_names_is_among(op->state.active_state, "inactive failed")) {
+        mu_log(MU_TRACE_WARNING,
+               "stopping unit \"%s\": it was started outside the cluster's control; to run it on "
+               "this node, move its resource or put it in maintenance",
+               op->unit);
+        op->verb = VERB_STOP;
+        op->is_eviction = true;
+        op_step_soon(op, STEP_LOOK, 0);
+        return;
+    }
     op->reload_needed = 0;
     op->was_active |= is_active(op);
     if (is_loaded && (op->verb == VERB_START ||
@@ -751,11 +878,14 @@ on_states(sd_bus_message *message, void *user, sd_bus_error *error)
     if (op_refused(op, message)) {
         return 0;
     }
-    op->active_state[0] = '\0';
-    if (states_read(op, message) < 0 || op->active_state[0] == '\0') {
+    if (mu_unit_state_read(message, &op->state, op->targets_done == 0 ? &op->triggers : NULL) < 0) {
         op_reason(op, "systemd's reply for %s is invalid", op->unit);
         op_result(op, MU_OP_END_ERROR, 1);
-    } else if (op->step == STEP_JUDGE) {
+    } else if (op->step == STEP_JOB && op->state.queued_job != 0) {
+        op_step_soon(op, STEP_JOB, JOB_POLL_MS);
+    } else if (op->step != STEP_LOOK) {
+        op->job_path[0] = '\0';
+        op->step = STEP_JUDGE;
         states_judge(op);
     } else {
         states_decide(op);
@@ -768,11 +898,12 @@ op_look(struct mu_agent_systemd_op *op)
 {
     /* The timeouts are in the interface of the unit's type; "" selects all interfaces. */
     bool needs_timeouts = op->verb == VERB_MONITOR ? is_restarting(op) : op->step == STEP_LOOK;
+    bool needs_type = op->verb == VERB_MONITOR && gate_find(op) && !gate_find(op)->is_closed;
 
     op_called(op, sd_bus_call_method_async(
                       op->systemd->bus, &op->slot, service_name, op->unit_path,
                       "org.freedesktop.DBus.Properties", "GetAll", on_states,
-                      op, "s", needs_timeouts ? "" : unit_interface));
+                      op, "s", needs_timeouts || needs_type ? "" : unit_interface));
 }
 
 static void op_call_job(struct mu_agent_systemd_op *op, const char *mode);
@@ -799,6 +930,8 @@ on_job(sd_bus_message *message, void *user, sd_bus_error *error)
         !mu_text_format(op->job_path, sizeof(op->job_path), "%s", path)) {
         op_reason(op, "systemd's reply for %s is invalid", op->unit);
         op_result(op, MU_OP_END_ERROR, 1);
+    } else {
+        op_step_soon(op, STEP_JOB, JOB_POLL_MS);
     }
     return 0; /* Goes on with JobRemoved. */
 }
@@ -831,6 +964,15 @@ op_unlink(struct mu_agent_systemd_op *op)
 }
 
 static void
+op_free(struct mu_agent_systemd_op *op)
+{
+    mu_unit_state_free_names(op->triggers.targets);
+    mu_unit_state_free_names(op->triggers.sources);
+    (void)sd_bus_slot_unref(op->slot);
+    free(op);
+}
+
+static void
 op_answer(struct mu_agent_systemd_op *op)
 {
     const struct mu_agent_systemd_result result = {
@@ -840,8 +982,7 @@ op_answer(struct mu_agent_systemd_op *op)
 
     op_unlink(op);
     op->function(op->user, &result);
-    (void)sd_bus_slot_unref(op->slot);
-    free(op);
+    op_free(op);
 }
 
 static void
@@ -861,8 +1002,17 @@ on_op_timer(void *user)
         reload_soon(op->systemd);
         break;
     case STEP_JOB:
+        if (op->job_path[0] != '\0') {
+            op_look(op);
+            break;
+        }
         op->is_urged = false;
         op_call_job(op, "replace");
+        break;
+    case STEP_PROCESSES:
+        op_called(op, sd_bus_call_method_async(op->systemd->bus, &op->slot, service_name,
+                                               manager_path, manager_interface, "GetUnitProcesses",
+                                               on_processes, op, "s", op->unit));
         break;
     case STEP_ANSWER:
         op_answer(op);
@@ -894,6 +1044,9 @@ mu_agent_systemd_start(struct mu_agent_systemd *systemd,
         op_result(op, MU_OP_END_NOT_INSTALLED, 5);
         return op;
     }
+    op->begun = mu_clock_now();
+    op->timeout_ms = request->timeout_ms;
+    op->is_exclusive = request->is_exclusive;
     op->verb = VERB_MONITOR;
     if (strcmp(op_name, "start") == 0) {
         op->verb = VERB_START;
@@ -913,8 +1066,8 @@ mu_agent_systemd_start(struct mu_agent_systemd *systemd,
 int64_t
 mu_agent_systemd_advice_ms(const struct mu_agent_systemd_op *op)
 {
-    return mu_params_unit_advice_ms(op->verb == VERB_STOP ? 0 : op->start_ms,
-                                    op->verb == VERB_START ? 0 : op->stop_ms);
+    return mu_params_unit_advice_ms(op->verb == VERB_STOP ? 0 : op->state.start_ms,
+                                    op->verb == VERB_START ? 0 : op->state.stop_ms);
 }
 
 void
@@ -922,8 +1075,19 @@ mu_agent_systemd_cancel(struct mu_agent_systemd_op *op)
 {
     op_unlink(op);
     mu_loop_timer_disarm(&op->timer);
-    (void)sd_bus_slot_unref(op->slot);
-    free(op);
+    op_free(op);
+}
+
+void
+mu_agent_systemd_set_permits(struct mu_agent_systemd *systemd, const struct mu_unit_permit *permits,
+                             size_t count)
+{
+    if (mu_agent_unit_is_systemd_here() && mu_agent_gates_set(&systemd->gates, permits, count)) {
+        systemd->reload_asked++;
+        if (bus_connect(systemd) == 0) {
+            reload_soon(systemd);
+        }
+    }
 }
 
 void
@@ -937,6 +1101,7 @@ void
 mu_agent_systemd_free(struct mu_agent_systemd *systemd)
 {
     if (systemd) {
+        mu_agent_gates_clear(&systemd->gates);
         mu_assert(!systemd->ops);
         releases_flush(systemd);
         mu_loop_timer_disarm(&systemd->timer);

@@ -11,6 +11,9 @@
  * is watched: when systemd says that it is not any more, whoever asked hears
  * of it at once, without any polling.
  *
+ * The stop of an exclusive unit (model/exclusive_unit.h) also stops the units
+ * that it triggers, and succeeds only when all their processes are gone.
+ *
  * Knows nothing of turns and deadlines: exec.c has them. A bus that goes away
  * is connected to again; operations that it took along are tried again until
  * their owner gives them up. So is a job that another client has canceled. */
@@ -55,8 +58,10 @@ mu_agent_systemd_new(const struct mu_agent_systemd_config *config);
 struct mu_agent_systemd_request {
     const char *unit;     /* Without a suffix: a service. */
     const char *op_name;  /* start, stop, monitor. */
-    const char *resource; /* Who is told when the unit goes down. */
+    const char *resource; /* Who is told when the unit goes down, or "". */
     bool is_recurring;
+    bool is_exclusive;  /* Also without a permit, as on a remote node. */
+    int64_t timeout_ms; /* A stop kills the remaining processes after half of it. */
     mu_agent_systemd_function *function;
     void *user;
 };
@@ -73,6 +78,10 @@ int64_t mu_agent_systemd_advice_ms(const struct mu_agent_systemd_op *op);
 /* Forgets an operation that was not answered: a job of systemd is cancelled
  * too, as far as systemd can be reached. */
 void mu_agent_systemd_cancel(struct mu_agent_systemd_op *op);
+
+/* See mu_exec_set_unit_permits(). */
+void mu_agent_systemd_set_permits(struct mu_agent_systemd *systemd,
+                                  const struct mu_unit_permit *permits, size_t count);
 
 /* From now on our own unit is being stopped. The units of the cluster are
  * ordered before it, so that systemd would not stop them for us until we have

@@ -16,8 +16,10 @@
 
 enum { PATH_SIZE = 512, TEXT_SIZE = 256, QUERY_MS_MAX = 300 };
 
-/* daemon/needrestart/muster.conf finds the units of the cluster by this name. */
-static const char drop_in_name[] = "50-muster.conf";
+/* The name sorts after override.conf. daemon/needrestart/muster.conf finds the units of the cluster
+ * by it. A unit that has run since release 0.4 has the former name. */
+static const char drop_in_name[] = "zz-muster.conf";
+static const char former_name[] = "50-muster.conf";
 
 bool
 mu_agent_unit_is_systemd_here(void)
@@ -56,30 +58,44 @@ mu_agent_unit_exists(const char *name)
     return false;
 }
 
-bool
-mu_agent_unit_is_taken(const char *folder, const char *unit)
+static bool
+drop_in_exists(const char *folder, const char *unit, const char *name)
 {
     char path[PATH_SIZE];
 
-    return mu_text_format(path, sizeof(path), "%s/%s.d/%s", folder, unit, drop_in_name) &&
+    return mu_text_format(path, sizeof(path), "%s/%s.d/%s", folder, unit, name) &&
            access(path, F_OK) == 0;
 }
 
-int
-mu_agent_unit_release(const char *folder, const char *unit)
+bool
+mu_agent_unit_is_taken(const char *folder, const char *unit)
+{
+    return drop_in_exists(folder, unit, drop_in_name) || drop_in_exists(folder, unit, former_name);
+}
+
+static int
+drop_in_remove(const char *folder, const char *unit, const char *name)
 {
     char path[PATH_SIZE];
 
-    if (!mu_text_format(path, sizeof(path), "%s/%s.d/%s", folder, unit,
-                        drop_in_name)) {
+    if (!mu_text_format(path, sizeof(path), "%s/%s.d/%s", folder, unit, name)) {
         return -ENAMETOOLONG;
     }
     if (unlink(path) < 0) {
         return errno == ENOENT ? 0 : -errno;
     }
-    path[strlen(path) - strlen(drop_in_name) - 1] = '\0';
+    path[strlen(path) - strlen(name) - 1] = '\0';
     (void)rmdir(path); /* Others may have theirs in it. */
     return 1;
+}
+
+int
+mu_agent_unit_release(const char *folder, const char *unit)
+{
+    int former = drop_in_remove(folder, unit, former_name);
+    int current = drop_in_remove(folder, unit, drop_in_name);
+
+    return current != 0 ? current : former;
 }
 
 /* Returns 1 or negative errno. */
@@ -102,7 +118,7 @@ file_write(const char *path, const char *text)
 }
 
 int
-mu_agent_unit_take(const char *folder, const char *unit)
+mu_agent_unit_take(const char *folder, const char *unit, bool follows_daemon)
 {
     const char *suffix = strrchr(unit, '.');
     bool is_service = suffix && strcmp(suffix, ".service") == 0;
@@ -125,8 +141,9 @@ mu_agent_unit_take(const char *folder, const char *unit)
     }
     (void)mu_text_format(text, sizeof(text),
                          "# Written by musterd: the cluster manages this "
-                         "unit.\n[Unit]\nBefore=musterd.service muster-remoted.service\n%s",
-                         is_service ? "[Service]\nRestart=no\n" : "");
+                         "unit.\n[Unit]\n%s%s",
+                         follows_daemon ? "" : "Before=musterd.service muster-remoted.service\n",
+                         is_service ? "[Service]\nRestart=no\nRestartForceExitStatus=\n" : "");
     got = mu_file_read(path, 0, before, sizeof(before));
     if (got == (ssize_t)strlen(text) &&
         memcmp(before, text, (size_t)got) == 0) {

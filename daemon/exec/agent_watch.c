@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "daemon/exec/unit_state.h"
+
 struct mu_agent_watch {
     struct mu_agent_watch *next;
     struct mu_agent_watches *watches;
@@ -46,44 +48,18 @@ watch_new(struct mu_agent_watches *watches, const char *path,
     return watch;
 }
 
-/* Returns the unit's new state, or null when it is not in the message. */
-static const char *
-active_state_of(sd_bus_message *message)
-{
-    const char *interface;
-    const char *name;
-    const char *value = NULL;
-
-    if (sd_bus_message_read(message, "s", &interface) < 0 ||
-        strcmp(interface, "org.freedesktop.systemd1.Unit") != 0 ||
-        sd_bus_message_enter_container(message, 'a', "{sv}") < 0) {
-        return NULL;
-    }
-    while (sd_bus_message_enter_container(message, 'e', "sv") > 0) {
-        if (sd_bus_message_read(message, "s", &name) < 0) {
-            return NULL;
-        }
-        if (strcmp(name, "ActiveState") == 0) {
-            return sd_bus_message_read(message, "v", "s", &value) < 0 ? NULL
-                                                                      : value;
-        }
-        if (sd_bus_message_skip(message, "v") < 0 ||
-            sd_bus_message_exit_container(message) < 0) {
-            return NULL;
-        }
-    }
-    return NULL;
-}
-
 static int
 on_properties(sd_bus_message *message, void *user, sd_bus_error *error)
 {
     struct mu_agent_watch *watch = user;
-    const char *state = active_state_of(message);
+    struct mu_unit_state state = {0};
+    const char *interface;
 
     (void)error;
-    if (!state || !watch->is_active || strcmp(state, "active") == 0 ||
-        strcmp(state, "reloading") == 0 || strcmp(state, "refreshing") == 0) {
+    if (!watch->is_active || sd_bus_message_read(message, "s", &interface) < 0 ||
+        strcmp(interface, "org.freedesktop.systemd1.Unit") != 0 ||
+        mu_unit_state_read(message, &state, NULL) < 0 ||
+        (mu_unit_state_is_active(&state) && strcmp(state.sub_state, "exited") != 0)) {
         return 0;
     }
     watch->is_active = false;
@@ -118,6 +94,22 @@ mu_agent_watch_set(struct mu_agent_watches *watches, sd_bus *bus,
     }
 }
 
+bool
+mu_agent_watch_has_unit(const struct mu_agent_watches *watches, const char *unit)
+{
+    const struct mu_agent_watch *watch = watches->first;
+    char *path = NULL;
+
+    if (sd_bus_path_encode("/org/freedesktop/systemd1/unit", unit, &path) < 0) {
+        return false;
+    }
+    while (watch && strcmp(watch->path, path) != 0) {
+        watch = watch->next;
+    }
+    free(path);
+    return watch != NULL;
+}
+
 void
 mu_agent_watch_remove(struct mu_agent_watches *watches, const char *resource)
 {
@@ -130,6 +122,18 @@ mu_agent_watch_remove(struct mu_agent_watches *watches, const char *resource)
         struct mu_agent_watch *watch = *at;
 
         *at = watch->next;
+        watch_free(watch);
+    }
+}
+
+void
+mu_agent_watch_report_all(struct mu_agent_watches *watches)
+{
+    while (watches->first) {
+        struct mu_agent_watch *watch = watches->first;
+
+        watches->first = watch->next;
+        watches->changed(watches->user, watch->resource);
         watch_free(watch);
     }
 }

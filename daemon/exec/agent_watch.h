@@ -25,9 +25,15 @@ struct mu_agent_watches {
 void mu_agent_watch_set(struct mu_agent_watches *watches, sd_bus *bus,
                         const char *path, const char *resource);
 
+/* Returns whether a resource has been seen to run 'unit', and has not been stopped since. */
+bool mu_agent_watch_has_unit(const struct mu_agent_watches *watches, const char *unit);
+
 /* Watches nothing for 'resource' any more. */
 void mu_agent_watch_remove(struct mu_agent_watches *watches,
                            const char *resource);
+
+/* Reports a change of every unit and removes its watch, because signals might have been lost. */
+void mu_agent_watch_report_all(struct mu_agent_watches *watches);
 
 /* Forgets everything: the bus is gone, or we are. */
 void mu_agent_watch_clear(struct mu_agent_watches *watches);

@@ -654,6 +654,12 @@ mu_exec_kill(struct mu_exec *exec, uint64_t exec_id)
 }
 
 void
+mu_exec_set_unit_permits(struct mu_exec *exec, const struct mu_unit_permit *permits, size_t count)
+{
+    mu_agent_systemd_set_permits(exec->systemd, permits, count);
+}
+
+void
 mu_exec_stopping(struct mu_exec *exec)
 {
     mu_agent_systemd_stopping(exec->systemd);

@@ -28,6 +28,7 @@
 #include "sys/loop.h"
 
 struct mu_exec;
+struct mu_unit_permit;
 
 /* 'result' and what it points to are borrowed for the call. */
 typedef void mu_exec_function(void *user,
@@ -61,6 +62,10 @@ void mu_exec_node_set(struct mu_exec *exec, const char *name, uint32_t node_id);
 
 /* Tells whether a watchdog protects this node: agents see it as PCMK_watchdog. */
 void mu_exec_watchdog_set(struct mu_exec *exec, bool has_watchdog);
+
+/* Replaces the list of exclusive units (agent_gate.h); it is copied. */
+void mu_exec_set_unit_permits(struct mu_exec *exec, const struct mu_unit_permit *permits,
+                              size_t count);
 
 /* Returns where things are, with all defaults filled in. */
 const struct mu_exec_config *mu_exec_get_config(const struct mu_exec *exec);

@@ -12,6 +12,7 @@
 #include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "daemon/exec/agent_fence.h"
 #include "daemon/exec/agent_health.h"
 #include "model/advice.h"
@@ -178,6 +179,8 @@ class_resolve(const struct mu_exec_op *op)
 static void
 unit_start(struct mu_exec_op *op)
 {
+    const char *exclusive = mu_pair_find(op->request.meta, op->request.meta_count, "exclusive_unit");
+
     op->state = MU_EXEC_OP_RUNNING;
     op->unit_op = mu_agent_systemd_start(
         op->exec->systemd,
@@ -185,6 +188,8 @@ unit_start(struct mu_exec_op *op)
                                            .op_name = op->request.op.name,
                                            .resource = op->request.op.resource,
                                            .is_recurring = op->request.op.interval_ms > 0,
+                                           .is_exclusive = mu_value_bool(exclusive, false),
+                                           .timeout_ms = op->request.timeout_ms,
                                            .function = on_unit,
                                            .user = op});
     mu_loop_timer_arm(&op->timer, op->record.deadline);

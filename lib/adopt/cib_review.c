@@ -38,6 +38,7 @@ static const struct mu_pair replacements[] = {
     {"failure-backoff", "set failure-timeout, or a ban after failures lasts until a cleanup"},
     {"health-check", "use an agent whose monitor tests the service"},
     {"stateless", "expect the recovery to wait for fencing, or set requires=quorum"},
+    {"exclusive-unit", "add a monitor with role=Stopped"},
     {"balance", "use utilization and placement-strategy"},
     {"job-", "let the jobs finish first; see \"muster job list\""},
     {"events", "filter with the alert's select, or in its agent"},

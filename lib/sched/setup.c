@@ -11,6 +11,7 @@
 #include "base/value.h"
 #include "model/config_bundle.h"
 #include "model/device.h"
+#include "model/exclusive_unit.h"
 #include "model/lease.h"
 #include "model/names.h"
 #include "model/option.h"
@@ -431,6 +432,10 @@ traits_read(struct mu_sched *sched, uint32_t config_index)
     if (meta_read(&reader, "stateless") &&
         mu_stateless_applies(sched->config, config_index, sched->now_ms)) {
         traits_read_stateless(&reader, traits);
+    }
+    if (mu_exclusive_unit_applies(sched->config, config_index, sched->now_ms) &&
+        !meta_read(&reader, "multiple-active")) {
+        traits->multiple_active = MU_MULTIPLE_STOP_UNEXPECTED;
     }
     if (config->kind == MU_RESOURCE_BUNDLE) {
         traits->is_interleave = bool_read(&reader, "interleave", false);

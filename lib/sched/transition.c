@@ -2,6 +2,7 @@
 #include "sched/transition.h"
 
 #include "base/text.h"
+#include "model/exclusive_unit.h"
 #include "model/names.h"
 #include "sched/action.h"
 #include "sched/bundle.h"
@@ -448,15 +449,20 @@ steps_to_next(struct mu_sched *sched, struct mu_sched_resource *resource)
     }
 }
 
-/* After a split, the other side can run only a part of a stateless group. The stop of that part
+/* Another node can run only a part of a stateless or protected group. The stop of that part
  * must not restart the later members on the node that keeps the group. */
 static bool
-follows_kept_member(const struct mu_sched_resource *resource, const struct move *move)
+follows_kept_member(const struct mu_sched *sched, const struct mu_sched_resource *resource,
+                    const struct move *move)
 {
     const struct mu_sched_resource *group = resource->parent;
 
-    if (!resource->traits->is_stateless || !group || group->kind != MU_RESOURCE_GROUP ||
-        resource->is_failed || move->current == MU_STATE_NONE || move->current != resource->assigned) {
+    if (!group || group->kind != MU_RESOURCE_GROUP || resource->is_failed ||
+        move->current == MU_STATE_NONE || move->current != resource->assigned ||
+        !(resource->traits->is_stateless ||
+          (resource->traits->multiple_active == MU_MULTIPLE_STOP_UNEXPECTED &&
+           resource->config != MU_CONFIG_NONE &&
+           mu_exclusive_unit_applies(sched->config, resource->config, sched->now_ms)))) {
         return false;
     }
     for (uint32_t i = 1; i < group->children_count; i++) {
@@ -503,7 +509,7 @@ primitive_act(struct mu_sched *sched, struct mu_sched_resource *resource)
         resource->migrate_source = MU_STATE_NONE;
         resource->migrate_target = MU_STATE_NONE;
         move.may_migrate = false;
-    } else if (follows_kept_member(resource, &move)) {
+    } else if (follows_kept_member(sched, resource, &move)) {
         move.needs_stop = resource->is_stop_unexpected = true;
         /* The stop of the preceding member is ordered after this one. */
         mu_action_of(sched, resource, MU_VERB_STOP, move.current, false)->flags |= MU_FLAG_PSEUDO;
