@@ -13,6 +13,7 @@ const crm = (texts, ...values) => texts.reduce((all, text, i) => all + quote(val
   .replace(/^\n/, "").replace(/\n +/g, " \\\n\t").replace(/\n?$/, "\n");
 
 const prefer = (id, node) => node ? crm`location ${`${id}-on-${node}`} ${id} 50: ${node}` : "";
+const frontPage = ip => ip.includes(":") ? `http://[${ip}]/` : `http://${ip}/`;
 
 const address = example => ["address", "address", "Virtual IP address", example, "An unused address in the subnet of the nodes."];
 const NETMASK = ["netmask", "number", "Prefix length", "24"];
@@ -57,20 +58,19 @@ group ${v.group} ${v.ip} ${v.server} meta resource-stickiness=100` + prefer(v.gr
     prepare: [
       "Install nginx and haproxy, and run: systemctl disable --now nginx haproxy",
       "Let nginx listen on port 8080, because HAProxy takes port 80.",
-      "Enable the health checks of muster-web (--metrics 0.0.0.0:9664).",
-      "In haproxy.cfg, bind the virtual IP address and list every node as a server.",
+      "In haproxy.cfg, bind the virtual IP address, and list every node as a server with an HTTP check.",
     ],
     fields: [
       ["group", "id", "Service name", "balancer"], address("192.0.2.10"), NODE,
       ["clone", "id", "ID of the clone of web servers", "web"],
-      ["server", "id", "ID of the web server", "nginx", "The health check in haproxy.cfg names this ID."],
+      ["server", "id", "ID of the web server", "nginx"],
       ["ip", "id", "ID of the address", "ip"], ["proxy", "id", "ID of HAProxy", "haproxy"],
     ],
     write: v => crm`
-primitive ${v.server} systemd:nginx op monitor interval=10s
+primitive ${v.server} systemd:nginx op monitor interval=10s meta health-check=http://127.0.0.1:8080/
 clone ${v.clone} ${v.server}
 primitive ${v.ip} ocf:muster:ip params ip=${v.address} op monitor interval=10s
-primitive ${v.proxy} systemd:haproxy op monitor interval=10s
+primitive ${v.proxy} systemd:haproxy op monitor interval=10s meta health-check=${frontPage(v.address)}
 group ${v.group} ${v.ip} ${v.proxy} meta resource-stickiness=100` + prefer(v.group, v.node),
   },
   "nfs-drbd": {
