@@ -201,6 +201,15 @@ class Outside(LabTest):
         self.lab.wait_online()
         self.wait_severity("warning")
 
+        for node in self.lab.nodes:
+            self.lab.shell(node, "echo 198.51.100.9 shop.test >>/etc/hosts")
+        self.good("resource", "meta", "web", "set", "health-check", "http://shop.test:8080/")
+        self.wait_severity("notice")
+        self.lab.shell("node1", "rm /run/closed")
+        self.wait_severity()
+        self.lab.shell("node1", "touch /run/closed")
+        self.wait_severity("warning")
+
         self.lab.shell("node1", "groupadd -f muster; useradd -G muster eve")
         self.good("configure", "load", "update", "-", text="""
             role reader read xpath:/cib deny ref:web

@@ -50,7 +50,8 @@
  *   die RESOURCE NODE      it dies by itself
  *   notice RESOURCE NODE   the daemon sees that one of its processes has exited
  *   degraded               shows the monitors whose result is "degraded"
- *   elapse SECONDS         shows what happens
+ *   failures               shows the failures that are on record
+ *   elapse SECONDS [TEXT]  shows what happens, or only the lines that contain the text
  *   settle [SECONDS]       waits, without showing, until nothing is to be done
  *   show                   shows what runs where, in truth
  *   held                   shows what is planned and would not be safe, and why
@@ -182,7 +183,7 @@ is_shown(const char *text)
 
 /* Shows what was told since the last time; 'is_silent': forgets it. */
 static void
-show_story(struct script *script, bool is_silent)
+show_story(struct script *script, const char *wanted)
 {
     char *at;
     char *next;
@@ -196,8 +197,8 @@ show_story(struct script *script, bool is_silent)
         next = strchr(at, '\n');
         mu_assert(next);
         *next++ = 0;
-        if (!is_silent && sscanf(at, "%lf %7s %n", &time_s, who, &used) == 2 &&
-            is_shown(at + used)) {
+        if (wanted && sscanf(at, "%lf %7s %n", &time_s, who, &used) == 2 &&
+            is_shown(at + used) && strstr(at + used, wanted)) {
             fprintf(script->out, "  +%.1f %s %s\n",
                     time_s - (double)script->mark_us / 1e6, who, at + used);
         }
@@ -231,7 +232,7 @@ settle(struct script *script, int64_t limit_us)
         mu_sim_run_until(sim, sim->world.now_us + 200000);
         calm_count = is_settled(sim) ? calm_count + 1 : 0;
     }
-    show_story(script, true);
+    show_story(script, NULL);
     if (calm_count < 5) {
         fprintf(script->out, "  not settled\n");
     }
@@ -451,6 +452,21 @@ show_degraded(const struct script *script)
     while (state && (row = mu_state_next_history(state, &cursor))) {
         if (row->rc == MU_RC_DEGRADED || row->rc == MU_RC_DEGRADED_PROMOTED) {
             fprintf(script->out, "  %s: %s\n", row->op.resource, row->exit_reason);
+        }
+    }
+}
+
+static void
+show_failures(const struct script *script)
+{
+    const struct mu_state *state = state_of_any(script->sim);
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
+
+    while (state && (row = mu_state_next_history(state, &cursor))) {
+        if (row->slot == MU_SLOT_FAILURE) {
+            fprintf(script->out, "  %s of %s on n%" PRIu32 "\n", row->op.name, row->op.resource,
+                    row->node_id);
         }
     }
 }
@@ -797,7 +813,7 @@ play_line(struct script *script, char *line)
     if (is_command(words, count, "elapse", 2)) {
         mu_sim_run_until(script->sim, script->sim->world.now_us +
                                           seconds_of(script, words[1]));
-        show_story(script, false);
+        show_story(script, count > 2 ? words[2] : "");
     } else if (is_command(words, count, "settle", 1)) {
         settle(script, count > 1 ? seconds_of(script, words[1])
                                  : (int64_t)SETTLE_S * 1000000);
@@ -827,6 +843,8 @@ play_line(struct script *script, char *line)
         show_fencings(script);
     } else if (is_command(words, count, "degraded", 1)) {
         show_degraded(script);
+    } else if (is_command(words, count, "failures", 1)) {
+        show_failures(script);
     } else if (is_command(words, count, "record", 1)) {
         show_record(script);
     } else if (is_command(words, count, "changed", 1)) {

@@ -21,6 +21,9 @@ PASSED = (0, "")
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.server.seen = self.headers
+        if self.path.endswith("stuck"):
+            self.rfile.read(1)  # Until the client gives up.
+            return
         self.send_response(int(self.path[1:4]))
         self.send_header("Location", "/500")
         if self.path.endswith("truncated"):
@@ -92,6 +95,20 @@ class Helper(unittest.TestCase):
             self.assertEqual(check(f"http://{place}", MUSTER_CHECK_TIMEOUT_MS="2000"),
                              (1, "no response within 2000 ms (health-check-timeout)"))
 
+    def test_kinds_of_failure(self):
+        def kind(url, timeout="60000"):
+            return check(url, MUSTER_CHECK_DETAIL="true", MUSTER_CHECK_TIMEOUT_MS=timeout)[0]
+
+        url = f"http://127.0.0.1:{self.serve().server_port}"
+        self.assertEqual([kind(f"{url}/{status}") for status in (200, 403, 502)], [0, 12, 13])
+        self.assertEqual(kind(f"{url}/200/stuck", "6000"), 14)
+        with socket.socket() as server:
+            server.bind(("127.0.0.1", 0))
+            url = f"http://127.0.0.1:{server.getsockname()[1]}"
+            self.assertEqual(kind(url), 10)
+            server.listen()
+            self.assertEqual(kind(url, "2000"), 11)
+
     def test_has_no_privileges_when_it_connects(self):
         with socket.create_server(("127.0.0.1", 0)) as server, subprocess.Popen(
                 ["daemon/muster-check"],
@@ -126,6 +143,12 @@ class Helper(unittest.TestCase):
                 self.assertEqual(result[0], status, (name, ca, result))
             self.assertEqual(server.seen["Host"], host)
             url = f"https://localhost:{server.server_port}/200"
+            for junk in ("", "junk\n", Path(top, "key").read_text(),
+                         "-----BEGIN CERTIFICATE-----\njunk\n-----END CERTIFICATE-----\n"):
+                Path(top, "junk").write_text(junk)
+                status, message = check(url, MUSTER_CHECK_CA=f"{top}/junk")
+                self.assertEqual(status, 126)
+                self.assertRegex(message, "contains no certificate|cannot read the trusted")
             self.assertEqual([check(url + path, MUSTER_CHECK_CA="none")[0]
                               for path in ("", "/truncated")], [0, 1])
 

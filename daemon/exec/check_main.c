@@ -4,7 +4,8 @@
  * root before it resolves a name or connects.
  *
  * It exits with 0 if the check passes, with 1 if the service fails it, and with 126 if the result
- * says nothing that a restart of the service could fix. It prints the cause, and never the URL. */
+ * says nothing that a restart of the service could fix. It prints the cause, and never the URL.
+ * With MU_HEALTH_DETAIL, the exit status also gives the kind of a failure. */
 
 #include <curl/curl.h>
 #include <errno.h>
@@ -19,6 +20,7 @@
 
 #include "base/value.h"
 #include "model/health_check.h"
+#include "sys/clock.h"
 #include "sys/file_io.h"
 #include "sys/privilege.h"
 
@@ -34,6 +36,9 @@ struct check {
     int ipv6_socket;
     bool is_tcp;
     bool is_chunked;
+    bool is_detailed;
+    bool is_alive; /* The server has answered the probe. */
+    bool is_ca_junk;
     long timeout_ms;
     uint64_t received;
     const char *missing_text;               /* Empty once the body has contained it. */
@@ -114,6 +119,15 @@ setting_get(const char *name)
     return value ? value : "";
 }
 
+/* With GnuTLS, libcurl takes a file without certificates for an empty list of authorities. */
+static bool
+has_certificate(struct mu_span file)
+{
+    static const char label[] = "CERTIFICATE-----";
+
+    return file.size > 0 && memmem(file.data, file.size, label, strlen(label));
+}
+
 /* Takes what the check needs from root, and gives up root. Returns 0 or a negative errno. */
 static int
 check_confine(struct check *check)
@@ -123,6 +137,7 @@ check_confine(struct check *check)
                   mu_file_load(AT_FDCWD, check->ca, CA_SIZE_MAX, &check->arena, &ca) == 0;
     int error;
 
+    check->is_ca_junk = has_ca && !has_certificate(ca);
     check->ipv4_socket = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     check->ipv6_socket = socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
     error = mu_privilege_drop(NULL);
@@ -176,6 +191,69 @@ transfer_configure(struct check *check, const char *url)
            !curl_easy_setopt(curl, CURLOPT_HEADERDATA, check) && trust_configure(curl, check->ca);
 }
 
+static size_t
+on_probe_header(const char *data, size_t size, size_t count, void *user)
+{
+    struct check *check = user;
+
+    (void)data;
+    check->is_alive |= size * count > 0;
+    return 0;
+}
+
+/* A server answers "OPTIONS *" without its backends (RFC 9110, 9.3.7). Any response, even an error,
+ * shows that it does not hang. */
+static bool
+probe_configure(CURL *probe)
+{
+    return !curl_easy_setopt(probe, CURLOPT_CUSTOMREQUEST, "OPTIONS") &&
+           !curl_easy_setopt(probe, CURLOPT_REQUEST_TARGET, "*") &&
+           !curl_easy_setopt(probe, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) &&
+           !curl_easy_setopt(probe, CURLOPT_FRESH_CONNECT, 1L) &&
+           !curl_easy_setopt(probe, CURLOPT_HEADERFUNCTION, on_probe_header);
+}
+
+/* Runs the transfer until it ends, and adds the probe after half of the timeout. */
+static CURLcode
+transfers_run(struct check *check, CURLM *multi, CURL *probe)
+{
+    enum { POLL_MS = 100 };
+    struct mu_instant probe_due = mu_instant_after(mu_clock_now(), check->timeout_ms / 2);
+    CURLMcode error = curl_multi_add_handle(multi, check->curl);
+    int count;
+
+    while (!error && !curl_multi_perform(multi, &count)) {
+        for (const CURLMsg *done; (done = curl_multi_info_read(multi, &count));) {
+            if (done->easy_handle == check->curl) {
+                return done->data.result;
+            }
+        }
+        if (has_socket && mu_instant_is_due(probe_due, mu_clock_now())) {
+            probe_due = MU_INSTANT_NEVER;
+            (void)curl_multi_add_handle(multi, probe);
+        }
+        error = curl_multi_poll(multi, NULL, 0, POLL_MS, NULL);
+    }
+    return CURLE_OUT_OF_MEMORY;
+}
+
+static CURLcode
+transfer_perform(struct check *check)
+{
+    CURL *probe = check->is_detailed && !check->is_tcp ? curl_easy_duphandle(check->curl) : NULL;
+    CURLM *multi = probe && probe_configure(probe) ? curl_multi_init() : NULL;
+    const CURLcode code =
+        multi ? transfers_run(check, multi, probe) : curl_easy_perform(check->curl);
+
+    if (multi) {
+        (void)curl_multi_remove_handle(multi, probe);
+        (void)curl_multi_remove_handle(multi, check->curl);
+        (void)curl_multi_cleanup(multi);
+    }
+    curl_easy_cleanup(probe);
+    return code;
+}
+
 /* Returns why the transfer was no test of the service, or null. */
 static const char *
 obstacle_find(const struct check *check, CURLcode code)
@@ -183,6 +261,10 @@ obstacle_find(const struct check *check, CURLcode code)
     if (code == CURLE_OPERATION_TIMEDOUT && check->received > STREAM_SIZE_MIN) {
         return "the response exceeds 1 MiB and did not end within health-check-timeout; "
                "use a URL with a short response";
+    }
+    if (check->is_ca_junk &&
+        (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE)) {
+        return "the file of health-check-ca contains no certificate; specify a PEM file";
     }
     if (code == CURLE_PEER_FAILED_VERIFICATION) {
         return "the server's certificate is expired, untrusted or for another name; renew it, or "
@@ -210,6 +292,18 @@ has_ended_by_close(const struct check *check, CURLcode code, long error)
     (void)curl_easy_getinfo(check->curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length);
     return code == CURLE_RECV_ERROR && error != ECONNRESET && error != ETIMEDOUT && length < 0 &&
            !check->is_chunked && version <= CURL_HTTP_VERSION_1_1;
+}
+
+static int
+failure_classify(const struct check *check, CURLcode code, long status)
+{
+    if (status >= 500) {
+        return MU_HEALTH_EXIT_SERVER_ERROR;
+    }
+    if (code == CURLE_OPERATION_TIMEDOUT && status < 400) {
+        return check->is_alive ? MU_HEALTH_EXIT_BUSY : MU_HEALTH_EXIT_SILENT;
+    }
+    return status > 0 ? MU_HEALTH_EXIT_WRONG : MU_HEALTH_EXIT_REFUSED;
 }
 
 static int
@@ -242,7 +336,7 @@ result_report(const struct check *check, CURLcode code)
     } else {
         (void)fprintf(stderr, "%s\n", curl_easy_strerror(code));
     }
-    return EXIT_FAILURE;
+    return check->is_detailed ? failure_classify(check, code, status) : EXIT_FAILURE;
 }
 
 int
@@ -251,6 +345,7 @@ main(void)
     const char *url = setting_get(MU_HEALTH_TARGET);
     struct check check = {.timeout_ms = (long)mu_value_number(getenv(MU_HEALTH_TIMEOUT), 0),
                           .ca = setting_get(MU_HEALTH_CA),
+                          .is_detailed = *setting_get(MU_HEALTH_DETAIL) != '\0',
                           .missing_text = setting_get(MU_HEALTH_TEXT)};
     const struct itimerval timer = {
         .it_value = {.tv_sec = check.timeout_ms / 1000, .tv_usec = check.timeout_ms % 1000 * 1000}};
@@ -274,7 +369,7 @@ main(void)
         (void)fprintf(stderr, "cannot drop privileges: %s\n", strerror(-error));
     } else if (check.curl && transfer_configure(&check, url) &&
                setitimer(ITIMER_REAL, &timer, NULL) == 0) {
-        status = result_report(&check, curl_easy_perform(check.curl));
+        status = result_report(&check, transfer_perform(&check));
     } else {
         (void)fputs("cannot initialize libcurl\n", stderr);
     }

@@ -291,6 +291,10 @@ failure_text(const struct mu_why *why, const struct mu_plan_reason *reason)
     if (reason->kind == MU_REASON_UNPROVEN) {
         return unproven_text(why, reason);
     }
+    if (reason->kind == MU_REASON_FAILED && reason->score > 0) { /* See sched/check_move.h. */
+        return mu_text_make(why->arena, "its health check has failed on %s",
+                            node_name(why, reason->other_node));
+    }
     return mu_text_make(
         why->arena, "%s%s%s", before[reason->kind] ? before[reason->kind] : "",
         mu_names_failure(why->arena, reason->op),

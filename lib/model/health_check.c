@@ -149,6 +149,19 @@ text_read(const struct mu_params_context *context, const char *name)
     return text ? text : "";
 }
 
+static int64_t
+patience_read(const struct mu_params_context *context)
+{
+    enum { CHECKS_MAX = 3 };
+    const int64_t failures = number_read(context, "health-check-failures");
+
+    if (*text_read(context, "health-check-timeout")) {
+        return 0;
+    }
+    return number_read(context, "health-check-timeout") *
+           (failures < CHECKS_MAX ? failures : CHECKS_MAX);
+}
+
 struct mu_health_check
 mu_health_check_read(const struct mu_config *config, uint32_t index, int64_t now_ms)
 {
@@ -168,6 +181,7 @@ mu_health_check_read(const struct mu_config *config, uint32_t index, int64_t now
         .text = text_read(&context, "health-check-text"),
         .interval_ms = number_read(&context, "health-check-interval"),
         .timeout_ms = number_read(&context, "health-check-timeout"),
+        .patience_ms = patience_read(&context),
         .grace_ms = number_read(&context, "health-check-grace"),
         .failures = number_read(&context, "health-check-failures"),
         .needs_consent = mu_value_bool(mu_config_option(config, "enable-acl"), false)};
@@ -362,6 +376,7 @@ mu_health_check_make_request(struct mu_arena *arena, const struct mu_health_chec
         {MU_HEALTH_TEXT, mu_arena_strdup(arena, check->text)},
         {MU_HEALTH_TIMEOUT, mu_text_make(arena, "%lld", (long long)check->timeout_ms)},
         {MU_HEALTH_ROLE, mu_names_role(role)},
+        {MU_HEALTH_DETAIL, "true"},
         {MU_HEALTH_NEEDS_CONSENT, check->needs_consent ? "true" : ""},
     };
 

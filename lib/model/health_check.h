@@ -16,6 +16,12 @@ enum {
     /* The exit statuses of a check that could not test the service, as in the shell. */
     MU_HEALTH_EXIT_CANNOT_RUN = 126,
     MU_HEALTH_EXIT_NOT_FOUND = 127,
+    /* With MU_HEALTH_DETAIL, muster-check exits with these instead of 1; see health_policy.h. */
+    MU_HEALTH_EXIT_REFUSED = 10,
+    MU_HEALTH_EXIT_SILENT = 11,
+    MU_HEALTH_EXIT_WRONG = 12,
+    MU_HEALTH_EXIT_SERVER_ERROR = 13,
+    MU_HEALTH_EXIT_BUSY = 14,
     MU_HEALTH_TEXT_LENGTH_MAX = 200,
 };
 
@@ -33,6 +39,7 @@ enum {
 #define MU_HEALTH_TEXT "MUSTER_CHECK_TEXT"
 #define MU_HEALTH_TIMEOUT "MUSTER_CHECK_TIMEOUT_MS"
 #define MU_HEALTH_ROLE "MUSTER_CHECK_ROLE"
+#define MU_HEALTH_DETAIL "MUSTER_CHECK_DETAIL"               /* Empty: false. */
 #define MU_HEALTH_NEEDS_CONSENT "MUSTER_CHECK_NEEDS_CONSENT" /* Empty: false. */
 
 struct mu_health_check {
@@ -42,6 +49,8 @@ struct mu_health_check {
     const char *text;    /* What the body must contain; can be empty. */
     int64_t interval_ms;
     int64_t timeout_ms;
+    /* Without health-check-timeout, one check may use the time of several. Otherwise this is 0. */
+    int64_t patience_ms;
     int64_t grace_ms;
     int64_t failures;
     /* Release 0.3 lets a restricted ACL user store a command, and also a property that would allow

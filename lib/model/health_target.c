@@ -7,30 +7,50 @@
 #include "model/address_link.h"
 #include "model/params.h"
 
-struct mu_ip
-mu_health_target_parse_ip(const struct mu_health_check *check)
+enum { HOST_SIZE = 256 };
+
+/* Returns the host to which 'check' connects, possibly in 'text'. It is empty for a command. */
+static const char *
+host_find(const struct mu_health_check *check, char text[static HOST_SIZE])
 {
-    char text[MU_IP_TEXT_SIZE];
     const char *host;
     const char *user_end;
-    struct mu_ip ip;
 
     if (!check->target || mu_health_check_is_command(check->target)) {
-        return (struct mu_ip){0};
+        return "";
     }
     host = check->target + strcspn(check->target, ":") + strlen("://");
     user_end = memchr(host, '@', strcspn(host, "/?#"));
     host = user_end ? user_end + 1 : host;
     if (*host == '[') {
-        (void)mu_text_format(text, sizeof(text), "%.*s", (int)strcspn(host + 1, "]"), host + 1);
+        (void)mu_text_format(text, HOST_SIZE, "%.*s", (int)strcspn(host + 1, "]"), host + 1);
     } else {
-        (void)mu_text_format(text, sizeof(text), "%.*s", (int)strcspn(host, ":/?#"), host);
+        (void)mu_text_format(text, HOST_SIZE, "%.*s", (int)strcspn(host, ":/?#"), host);
     }
-    if (!mu_ip_parse(*check->address ? check->address : text, &ip) || ip.bytes[0] == 0 ||
+    return *check->address ? check->address : text;
+}
+
+struct mu_ip
+mu_health_target_parse_ip(const struct mu_health_check *check)
+{
+    char text[HOST_SIZE];
+    struct mu_ip ip;
+
+    if (!mu_ip_parse(host_find(check, text), &ip) || ip.bytes[0] == 0 ||
         (ip.size == MU_IP_V4_SIZE && ip.bytes[0] == 127) || mu_ip_is_link_local(&ip)) {
         return (struct mu_ip){0};
     }
     return ip;
+}
+
+bool
+mu_health_target_is_name(const struct mu_health_check *check)
+{
+    char text[HOST_SIZE];
+    const char *host = host_find(check, text);
+    struct mu_ip ip;
+
+    return *host && !mu_ip_parse(host, &ip) && !strstr(host, "localhost");
 }
 
 struct mu_health_addresses

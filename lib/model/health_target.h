@@ -12,6 +12,9 @@
 /* Returns no address for a command, a host name, and a loopback or link-local address. */
 struct mu_ip mu_health_target_parse_ip(const struct mu_health_check *check);
 
+/* Returns whether 'check' connects to a host name, other than a form of "localhost". */
+bool mu_health_target_is_name(const struct mu_health_check *check);
+
 struct mu_health_address {
     const char *resource;
     struct mu_ip ip;

@@ -355,7 +355,7 @@ mu_names_failure(struct mu_arena *arena, const struct mu_status_op *op)
     if (!op) {
         return "an operation failed";
     }
-    if (op->status == MU_OP_STATUS_TIMEOUT) {
+    if (op->status == MU_OP_STATUS_TIMEOUT && op->rc != MU_RC_HEALTH_CHECK) {
         return mu_text_make(arena, "its %s timed out", op->key.name);
     }
     if (op->rc == MU_RC_HEALTH_CHECK) {

@@ -8,6 +8,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "node/core_private.h"
+#include "node/health.h"
 #include "replica/fence.h"
 #include "replica/remotes.h"
 #include "replica/runner.h"
@@ -193,7 +194,7 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
     case MU_EVENT_TIMER:
         break; /* What is due is found below. */
     case MU_EVENT_CHECK:
-        mu_recurring_expedite_monitors(core, mu_agents_find_for_node(core, core->node_id), event->check_resource);
+        mu_health_note_change(core, mu_agents_find_for_node(core, core->node_id), event->check_resource);
         break;
     case MU_EVENT_NODELIST:
         nodelist_change(core, &event->nodelist);

@@ -10,10 +10,10 @@
 #include "model/secret.h"
 #include "model/status_edit.h"
 #include "node/core_private.h"
+#include "node/health_remedy.h"
 #include "replica/safety.h"
 
 enum {
-    RESTART_GRACE_MS = 10000, /* See is_restart_in_place(). */
     PROBE_INTERVAL_MS = 2000, /* While a start waits; not every exit of a process is seen. */
     PAUSE_MS = 1000,          /* Until a check that may not run now is considered again. */
     RESULT_MARGIN_MS = 10000, /* After its timeout, the result of a check is overdue. */
@@ -32,6 +32,11 @@ struct mu_core_health {
     int64_t monitor_ms;              /* The interval of the monitor that reports; 0: none. */
     struct mu_digest settings;       /* Of the check that 'policy' is about. */
     struct mu_health_policy policy;
+    bool has_worked;          /* A check has passed since the cluster's last operation. */
+    bool has_endured;         /* A failure was endured, and no check has passed since. */
+    bool has_outlasted_grace; /* The endured failure has lasted for a whole grace period. */
+    bool is_restarting; /* The unit has left the active state, and no monitor has seen it since. */
+    bool is_hung;       /* A failure is reported as a timeout; see sched/check_move.h. */
     enum mu_health_verdict reported;
     char reason[MU_REASON_SIZE_MAX];
     struct mu_instant due;
@@ -63,14 +68,20 @@ has_check(const struct mu_core *core, const char *resource)
            mu_state_level(&core->state) >= MU_FEATURE_HEALTH_CHECK;
 }
 
-/* Discards the verdict and the running check. */
 static void
-verdict_discard(struct mu_core *core, struct mu_agents *agents, struct mu_core_health *entry)
+check_cancel(struct mu_core *core, struct mu_agents *agents, struct mu_core_health *entry)
 {
     if (entry->check_id != 0) {
         mu_agents_kill_operation(core, agents, entry->check_id);
     }
     entry->check_id = 0;
+}
+
+/* Discards the verdict and the running check. */
+static void
+verdict_discard(struct mu_core *core, struct mu_agents *agents, struct mu_core_health *entry)
+{
+    check_cancel(core, agents, entry);
     entry->policy.failures = 0;
     entry->policy.verdict = MU_HEALTH_OK;
     entry->due = core->now;
@@ -111,43 +122,6 @@ mu_health_clear(struct mu_agents *agents)
     }
 }
 
-static bool
-may_move(const struct mu_state *state, uint32_t primitive, uint32_t node_id)
-{
-    for (uint32_t at = primitive; at != MU_CONFIG_NONE; at = state->config->resources[at].parent) {
-        if (state->config->resources[at].kind == MU_RESOURCE_CLONE) {
-            return false;
-        }
-    }
-    return MU_ANY(node, state->nodes, state->nodes_count,
-                  node->id != node_id && node->state == MU_NODE_STATE_ACTIVE &&
-                      !mu_safety_is_said_of(state, node, "standby"));
-}
-
-/* Tells whether a start follows a failed check on the same node, and has the default grace period.
- * Clients would wait for all of it beside a good node. The next node, or a retry, gets it whole. */
-static bool
-is_restart_in_place(const struct mu_core *core, const struct mu_agents *agents,
-                    const char *resource)
-{
-    const struct mu_state *state = &core->state;
-    const uint32_t primitive = mu_state_find_primitive(state->config, resource);
-    const struct mu_state_node *node = mu_state_find_node(state, agents->node_id);
-    const struct mu_state_node_history *history = mu_state_node_history(state, agents->node_id);
-    struct mu_failure_mark mark;
-
-    if (!node || mu_lookup_meta(state->config, primitive, core->wall_ms, "health-check-grace") ||
-        mu_failure_backoff_ms(state->config, primitive, core->wall_ms) == 0) {
-        return false;
-    }
-    mark = mu_failure_mark_find(node->attributes, node->attributes_count, MU_MARK_SERIES, resource);
-    return mark.count > 0 && mark.phase == MU_SERIES_FAILED &&
-           may_move(state, primitive, node->id) &&
-           MU_ANY(row, history->rows, history->count,
-                  row->slot == MU_SLOT_FAILURE && row->rc == MU_RC_HEALTH_CHECK &&
-                      row->op.interval_ms > 0 && mu_text_equal(row->op.resource, resource));
-}
-
 /* Returns the current check. A changed one starts anew, so that a mistake can be corrected before
  * it restarts the service. */
 static struct mu_health_check
@@ -170,11 +144,7 @@ settings_load(struct mu_core *core, struct mu_agents *agents, struct mu_core_hea
         entry->settings = settings;
         grace_restart(core, agents, entry);
     }
-    if (check.target && entry->policy.is_starting &&
-        is_restart_in_place(core, agents, entry->resource)) {
-        check.grace_ms = RESTART_GRACE_MS;
-    }
-    return check;
+    return mu_health_policy_adjust(&entry->policy, check);
 }
 
 static const struct mu_state_history *
@@ -199,10 +169,12 @@ degraded_rc(const struct mu_state_history *row)
 static struct mu_exec_result
 verdict_to_result(const struct mu_core_health *entry, const struct mu_state_history *row)
 {
-    return (struct mu_exec_result){
-        .end = MU_OP_END_EXITED,
-        .rc = entry->policy.verdict == MU_HEALTH_FAILED ? MU_RC_HEALTH_CHECK : degraded_rc(row),
-        .exit_reason = entry->reason};
+    const bool is_failed = entry->policy.verdict == MU_HEALTH_FAILED;
+
+    return (struct mu_exec_result){.end = is_failed && entry->is_hung ? MU_OP_END_TIMEOUT
+                                                                      : MU_OP_END_EXITED,
+                                   .rc = is_failed ? MU_RC_HEALTH_CHECK : degraded_rc(row),
+                                   .exit_reason = entry->reason};
 }
 
 struct mu_exec_result
@@ -299,7 +271,8 @@ mu_health_refresh(struct mu_core *core, struct mu_agents *agents)
             verdict_discard(core, agents, entry);
             verdict_withdraw(core, agents, entry);
             /* Without a monitor, as in maintenance, no grace period passes. */
-            if (!entry->policy.has_passed || !has_check(core, entry->resource)) {
+            if (!(entry->policy.has_passed || entry->has_endured) ||
+                !has_check(core, entry->resource)) {
                 entry_free(entry);
             }
         }
@@ -321,6 +294,9 @@ mu_health_defer_result(struct mu_core *core, struct mu_agents *agents,
         return false;
     }
     entry = entry_ensure(core, agents, exec->op.resource);
+    entry->has_worked = false;
+    entry->has_endured = false;
+    entry->is_restarting = false;
     if (strcmp(exec->op.name, "start") != 0 || body->result.end != MU_OP_END_EXITED ||
         (body->result.rc != MU_RC_OK && body->result.rc != MU_RC_DEGRADED)) {
         grace_restart(core, agents, entry);
@@ -445,14 +421,52 @@ start_consider(struct mu_core *core, struct mu_agents *agents, struct mu_core_he
     }
 }
 
+/* ---- Restarts by others ---- */
+
+static bool
+is_unit(const struct mu_config *config, const char *resource)
+{
+    const uint32_t primitive = mu_state_find_primitive(config, resource);
+
+    return primitive != MU_CONFIG_NONE &&
+           (config->resources[primitive].agent_class == MU_AGENT_SYSTEMD ||
+            config->resources[primitive].agent_class == MU_AGENT_SERVICE);
+}
+
+/* The verdict stays until the next check, so that the status is not healthy in between. */
+static void
+grace_renew(const struct mu_core *core, struct mu_core_health *entry)
+{
+    entry->policy = (struct mu_health_policy){.since = core->now,
+                                              .is_starting = entry->policy.is_starting,
+                                              .verdict = entry->policy.verdict};
+}
+
 void
 mu_health_note_change(struct mu_core *core, struct mu_agents *agents, const char *resource)
 {
     struct mu_core_health *entry = entry_find(agents, resource);
 
+    mu_recurring_expedite_monitors(core, agents, resource);
     if (entry && entry->start.exec_id != 0) {
         entry->start.probe_due = core->now;
         entry->start.has_process_exited = true;
+    } else if (entry && is_unit(core->state.config, resource)) {
+        entry->is_restarting = true;
+    }
+}
+
+void
+mu_health_note_monitor(struct mu_core *core, struct mu_agents *agents, const char *resource)
+{
+    struct mu_core_health *entry = entry_find(agents, resource);
+
+    if (entry && entry->is_restarting) {
+        entry->is_restarting = false;
+        /* The former process might have answered the running check. */
+        check_cancel(core, agents, entry);
+        grace_renew(core, entry);
+        mu_links_wake(core, agents->link);
     }
 }
 
@@ -468,13 +482,57 @@ is_suspended(const struct mu_core *core, const struct mu_agents *agents,
     return entry->start.exec_id == 0 && pending && pending->task != MU_TASK_MONITOR;
 }
 
+static enum mu_health_stage
+stage_get(const struct mu_core_health *entry)
+{
+    if (entry->policy.is_starting) {
+        return MU_HEALTH_STAGE_STARTING;
+    }
+    if (entry->policy.endurance.outcome != MU_HEALTH_PASS) {
+        return MU_HEALTH_STAGE_ENDURING;
+    }
+    return entry->has_worked ? MU_HEALTH_STAGE_WORKING : MU_HEALTH_STAGE_UNCONFIRMED;
+}
+
+static void
+result_record(struct mu_core *core, const struct mu_agents *agents, struct mu_core_health *entry,
+              const struct mu_health_check *check, const struct mu_exec_result *result)
+{
+    const struct mu_config *config = core->state.config;
+    struct mu_health_policy *policy = &entry->policy;
+    struct mu_health_remedies remedies = {0};
+
+    if (entry->is_restarting) {
+        grace_renew(core, entry);
+    }
+    if (result->end != MU_OP_END_EXITED || result->rc != 0) {
+        remedies = mu_health_remedy_list(core, agents->node_id, entry->resource, stage_get(entry));
+    }
+    mu_health_policy_record(policy, check, result, &remedies, core->now);
+    entry->has_worked |= policy->has_passed;
+    entry->has_endured |= policy->verdict == MU_HEALTH_ENDURED;
+    entry->is_hung = policy->outcome == MU_HEALTH_SILENT &&
+                     mu_failure_backoff_ms(config, mu_state_find_primitive(config, entry->resource),
+                                           core->wall_ms) > 0;
+    if (entry->has_endured && policy->outcome == MU_HEALTH_PASS && core->phase == MU_CORE_ACTIVE) {
+        entry->has_endured = false;
+        /* A pass within the grace period might only end a normal start, and then it does not
+         * excuse a node that has used up that period. */
+        mu_health_remedy_clear_failures(core, agents->node_id, entry->resource,
+                                        entry->has_outlasted_grace);
+    }
+    entry->has_outlasted_grace =
+        entry->has_endured &&
+        (entry->has_outlasted_grace || core->now.ms - policy->since.ms >= check->grace_ms);
+}
+
 static void
 check_evaluate(struct mu_core *core, struct mu_agents *agents, struct mu_core_health *entry,
                const struct mu_health_check *check, const struct mu_exec_result *result)
 {
-    struct mu_health_policy *policy = &entry->policy;
+    const struct mu_health_policy *policy = &entry->policy;
 
-    mu_health_policy_record(policy, check, mu_health_policy_classify(check, result), core->now);
+    result_record(core, agents, entry, check, result);
     mu_text_clean_to(entry->reason, sizeof(entry->reason),
                      mu_health_policy_explain(&core->scratch, policy, check, result), MU_TEXT_LINE);
     if (entry->start.exec_id == 0) {

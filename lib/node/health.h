@@ -6,8 +6,8 @@
  *
  * A check runs while a start waits for it, and while the instance has a recurring monitor. It adds
  * nothing to the replicated state: its verdict becomes the result of that start, or of the most
- * frequent monitor. A failure is MU_RC_HEALTH_CHECK; a check that cannot be run, or that fails
- * within its grace period, is OCF's "degraded".
+ * frequent monitor. A failure is MU_RC_HEALTH_CHECK; a check that cannot be run, is slow, fails
+ * within its grace period or is endured (model/health_policy.h) is OCF's "degraded".
  *
  * Invariants: a verdict replaces only a success of the agent, and never the result of a probe.
  * Only the agent's monitor reports a success. */
@@ -38,7 +38,11 @@ struct mu_exec_result mu_health_apply_verdict(const struct mu_agents *agents,
                                               const struct mu_state_history *row,
                                               const struct mu_exec_result *result);
 
-/* A process of 'resource' has exited: if its start waits, its agent is asked whether it runs. */
+/* A process of 'resource' has exited, or its unit is no longer active: asks its agent at once. */
 void mu_health_note_change(struct mu_core *core, struct mu_agents *agents, const char *resource);
+
+/* A monitor has finished that started after the last change. Since the monitor of a unit waits for
+ * a restart, the grace period of that restart begins now. */
+void mu_health_note_monitor(struct mu_core *core, struct mu_agents *agents, const char *resource);
 
 #endif /* MU_NODE_HEALTH_H */

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "node/core_private.h"
+#include "node/health.h"
 #include "replica/remotes.h"
 
 enum {
@@ -214,7 +215,7 @@ frame_dispatch(struct mu_core *core, struct mu_core_link *link, struct mu_link_f
         op_result_receive(core, link, frame);
         return true;
     case MU_LINK_NEWS:
-        mu_recurring_expedite_monitors(core, &link->agents, frame->text);
+        mu_health_note_change(core, &link->agents, frame->text);
         mu_links_wake(core, link);
         return true;
     case MU_LINK_LEAVE:

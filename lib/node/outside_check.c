@@ -25,7 +25,7 @@ static const char *const PREFIXES[] = {[FINDING_LOST] = MU_OUTSIDE_CHECK_LOST,
 struct mu_outside_check {
     char resource[MU_NAME_SIZE_MAX]; /* Empty: the entry is free. */
     char address[MU_NAME_SIZE_MAX];  /* A resource. Empty: only the attributes are to be removed. */
-    struct mu_ip ip;
+    struct mu_ip ip;                 /* None for a host name. */
     char target_id[MU_DIGEST_TEXT_SIZE]; /* Of the check that 'policy' is about. */
     bool was_reached;                    /* By any observer. */
     struct mu_health_policy policy;
@@ -57,10 +57,27 @@ entry_ensure(struct mu_core *core, const char *resource)
     return entry;
 }
 
-static const struct mu_health_address *
+static const char *
 address_find(struct mu_health_addresses addresses, const struct mu_ip *ip)
 {
-    return MU_FIND(one, addresses.items, addresses.count, mu_ip_equal(&one->ip, ip));
+    const struct mu_health_address *found =
+        MU_FIND(one, addresses.items, addresses.count, mu_ip_equal(&one->ip, ip));
+
+    return found ? found->resource : NULL;
+}
+
+/* Only the check itself resolves a host name, as a client does. Returns the resource to whose node
+ * the name presumably leads: an address in the group of 'primitive', or else that primitive. */
+static const char *
+address_presume(const struct mu_config *config, struct mu_health_addresses addresses,
+                uint32_t primitive)
+{
+    const uint32_t top = mu_config_outermost(config, primitive);
+    const struct mu_health_address *found =
+        MU_FIND(one, addresses.items, addresses.count,
+                mu_config_outermost(config, mu_config_find_resource(config, one->resource)) == top);
+
+    return found ? found->resource : config->resources[primitive].id;
 }
 
 static void
@@ -76,20 +93,21 @@ entries_configure(struct mu_core *core)
     for (uint32_t i = 0; config && i < config->resources_count; i++) {
         const struct mu_health_check check = mu_health_check_read(config, i, core->wall_ms);
         const struct mu_ip ip = mu_health_target_parse_ip(&check);
-        const struct mu_health_address *address;
+        const char *address;
 
-        if (ip.size == 0) {
+        if (ip.size == 0 && !mu_health_target_is_name(&check)) {
             continue;
         }
         if (!addresses.items) {
             addresses = mu_health_target_list_addresses(&core->scratch, config, core->wall_ms);
         }
-        address = address_find(addresses, &ip);
+        address =
+            ip.size > 0 ? address_find(addresses, &ip) : address_presume(config, addresses, i);
         if (address) {
             struct mu_outside_check *entry = entry_ensure(core, config->resources[i].id);
 
             entry->ip = ip;
-            (void)mu_text_format(entry->address, sizeof(entry->address), "%s", address->resource);
+            (void)mu_text_format(entry->address, sizeof(entry->address), "%s", address);
         }
     }
 }
@@ -265,13 +283,16 @@ observation_review(struct mu_core *core, struct mu_outside_check *entry,
         ret_check->failures = 1; /* The previous observer might have reported this fault. */
     }
     ip = mu_health_target_parse_ip(ret_check);
-    if (!last || !mu_ip_equal(&ip, &entry->ip)) { /* A rule can change the target. */
+    /* A rule can change the target. */
+    if (!last || !(entry->ip.size > 0 ? mu_ip_equal(&ip, &entry->ip)
+                                      : mu_health_target_is_name(ret_check))) {
         observation_reset(core, entry, 0);
         return NULL;
     }
     if (entry->call_id != last->call_id) {
         observation_reset(core, entry, last->call_id);
     }
+    *ret_check = mu_health_policy_adjust(&entry->policy, *ret_check);
     return holder;
 }
 
@@ -385,8 +406,9 @@ mu_outside_check_take_result(struct mu_core *core, const struct mu_exec_result *
     if (holder && entry->check_id != 0 && result->end != MU_OP_END_CANCELLED) {
         struct mu_health_policy *policy = &entry->policy;
 
-        mu_health_policy_record(policy, &check, mu_health_policy_classify(&check, result),
-                                core->now);
+        /* The holder reports a slow server. From here alone, slowness is a fault of the path. */
+        policy->has_waited = true;
+        mu_health_policy_record(policy, &check, result, &(struct mu_health_remedies){0}, core->now);
         if (policy->verdict == MU_HEALTH_FAILED && entry->was_reached) {
             finding = FINDING_LOST;
         } else if (policy->verdict == MU_HEALTH_FAILED || policy->verdict == MU_HEALTH_UNKNOWN) {

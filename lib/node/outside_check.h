@@ -2,8 +2,8 @@
 #ifndef MU_NODE_OUTSIDE_CHECK_H
 #define MU_NODE_OUTSIDE_CHECK_H
 
-/* Outside check: repeats a health check that connects to a cluster address on one other member, the
- * observer, because the check of the address's holder never crosses the network.
+/* Outside check: repeats a health check that connects to a cluster address or a host name on one
+ * other member, the observer, because the check of the address's holder never crosses the network.
  *
  * Invariants: the only outcomes are transient attributes (model/outside_mark.h). The observer has a
  * finding only if the check fails while the service is managed, settled and healthy on the holder.

@@ -132,7 +132,11 @@ mu_recurring_handle_result(struct mu_core *core, struct mu_agents *agents,
         !is_result_relevant(core, mu_agents_find_pending(core, agents, exec->op.resource), event)) {
         return;
     }
+    if (!recurring->is_expedited) {
+        mu_health_note_monitor(core, agents, exec->op.resource);
+    }
     result = mu_health_apply_verdict(agents, row, event);
+    is_ok = result.end == MU_OP_END_EXITED;
     if (is_ok != (row->status == MU_OP_STATUS_DONE) || (is_ok && result.rc != row->rc)) {
         mu_recurring_report(core, agents, row, &result);
     } else if (recurring->is_expedited) {
@@ -368,7 +372,6 @@ mu_recurring_expedite_monitors(struct mu_core *core, struct mu_agents *agents, c
             recurring->due = core->now;
         }
     }
-    mu_health_note_change(core, agents, resource);
 }
 
 void

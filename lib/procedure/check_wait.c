@@ -63,9 +63,10 @@ evidence_evaluate(struct mu_arena *arena, const struct mu_snapshot *snapshot, co
     }
     /* Even without a hold time, the first check must have had time to object. */
     wait_ms = mu_hold_time_read(arena, snapshot->config, primitive, now_ms).wait_ms;
-    return now_ms < passed_ms + (wait_ms > 0 ? wait_ms : check.timeout_ms + REPORT_MS)
-               ? MU_CHECK_WAIT_PENDING
-               : MU_CHECK_WAIT_PASSED;
+    if (wait_ms == 0) {
+        wait_ms = (check.patience_ms > 0 ? check.patience_ms : check.timeout_ms) + REPORT_MS;
+    }
+    return now_ms < passed_ms + wait_ms ? MU_CHECK_WAIT_PENDING : MU_CHECK_WAIT_PASSED;
 }
 
 static const char *

@@ -6,6 +6,7 @@
 #include "model/stateless.h"
 #include "sched/bundle.h"
 #include "sched/change.h"
+#include "sched/check_move.h"
 #include "sched/clone.h"
 #include "sched/colocate.h"
 #include "sched/failure.h"
@@ -121,6 +122,7 @@ resources_place(struct mu_sched *sched, const struct mu_link_limits *limits)
     mu_order_make(sched);
     mu_location_apply_tickets(sched);
     mu_location_apply(sched);
+    mu_check_move_apply(sched);
     mu_bundle_reserve_nodes(sched);
     mu_deferred_stop_mark_displaced(sched);
     mu_location_link_apply(sched, limits);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "show/degraded.h"
 
+#include "base/array.h"
 #include "base/text.h"
 #include "replica/old_reason.h"
 
@@ -9,6 +10,17 @@ is_degraded(const struct mu_state_history *row)
 {
     return (row->rc == MU_RC_DEGRADED || row->rc == MU_RC_DEGRADED_PROMOTED) &&
            row->slot == MU_SLOT_RECURRING && row->status == MU_OP_STATUS_DONE;
+}
+
+bool
+mu_degraded_has_monitor(const struct mu_state *state, const char *node_name, const char *resource)
+{
+    const struct mu_state_node *node = mu_state_find_node_by_name(state, node_name);
+    const struct mu_state_node_history *history =
+        node ? mu_state_node_history(state, node->id) : NULL;
+
+    return history && MU_ANY(row, history->rows, history->count,
+                             is_degraded(row) && mu_text_equal(row->op.resource, resource));
 }
 
 struct mu_diagnostics

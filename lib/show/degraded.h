@@ -11,4 +11,7 @@
 struct mu_diagnostics mu_degraded_list_monitors(const struct mu_state *state,
                                                 struct mu_arena *arena);
 
+bool mu_degraded_has_monitor(const struct mu_state *state, const char *node_name,
+                             const char *resource);
+
 #endif /* MU_SHOW_DEGRADED_H */

@@ -16,6 +16,7 @@
 #include "model/stateless.h"
 #include "replica/old_reason.h"
 #include "replica/unproven.h"
+#include "show/degraded.h"
 
 enum { RC_WORDS_COUNT = 10, ACTIONS_NAMED_MAX = 4 };
 
@@ -43,6 +44,9 @@ failure_words(const struct mu_state_history *failure, struct mu_arena *arena)
         "unexpectedly found it promoted",  "found it failed in the promoted role",
     };
 
+    if (failure->rc == MU_RC_HEALTH_CHECK) {
+        return "failed";
+    }
     switch (failure->status) {
     case MU_OP_STATUS_TIMEOUT:
         return mu_text_make(arena, "timed out after %lld ms", (long long)failure->exec_ms);
@@ -58,9 +62,6 @@ failure_words(const struct mu_state_history *failure, struct mu_arena *arena)
     case MU_OP_STATUS_NOT_CONNECTED:
     case MU_OP_STATUS_INVALID:
         break;
-    }
-    if (failure->rc == MU_RC_HEALTH_CHECK) {
-        return "failed";
     }
     if (failure->rc >= 0 && failure->rc < RC_WORDS_COUNT) {
         return words[failure->rc];
@@ -235,6 +236,18 @@ failing_observer_find(const struct report *report, const struct mu_tree_item *in
         .observer;
 }
 
+static bool
+is_check_unconfirmed(const struct report *report, const struct mu_tree_item *instance)
+{
+    const struct mu_snapshot *snapshot = report->sight->snapshot;
+
+    return instance->index != MU_CONFIG_NONE &&
+           mu_health_check_is_set(&snapshot->config->resources[instance->index]) &&
+           mu_degraded_has_monitor(report->sight->state,
+                                   snapshot->status->nodes[instance->nodes[0]].name,
+                                   instance->resource);
+}
+
 /* Returns whether the series 'mark' degrades the health although 'instance' runs. */
 static bool
 is_unrecovered(const struct report *report, const struct mu_tree_item *instance,
@@ -242,7 +255,8 @@ is_unrecovered(const struct report *report, const struct mu_tree_item *instance,
 {
     const struct mu_snapshot *snapshot = report->sight->snapshot;
 
-    if (mark->count > 0 && failing_observer_find(report, instance)) {
+    if (mark->count > 0 &&
+        (failing_observer_find(report, instance) || is_check_unconfirmed(report, instance))) {
         return true;
     }
     return (mark->phase == MU_SERIES_HOLDING || mark->phase == MU_SERIES_SUSPECT) &&
@@ -266,6 +280,9 @@ recovery_describe(const struct report *report, const struct mu_tree_item *instan
 
     if (observer) {
         return mu_text_make(report->arena, "%s, but not reachable from %s", place, observer);
+    }
+    if (is_check_unconfirmed(report, instance)) {
+        return mu_text_make(report->arena, "%s, but degraded", place);
     }
     if (mark->phase != MU_SERIES_HOLDING && mark->phase != MU_SERIES_SUSPECT) {
         return mu_text_make(report->arena, "recovered: %s", place);

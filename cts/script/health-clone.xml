@@ -1,0 +1,26 @@
+<configuration>
+  <crm_config>
+    <cluster_property_set id="options">
+      <nvpair id="option" name="stonith-enabled" value="false"/>
+    </cluster_property_set>
+  </crm_config>
+  <nodes/>
+  <resources>
+    <clone id="service">
+      <meta_attributes id="service-meta">
+        <nvpair id="sticky" name="resource-stickiness" value="100"/>
+        <nvpair id="threshold" name="migration-threshold" value="3"/>
+        <nvpair id="backoff" name="failure-backoff" value="10s"/>
+      </meta_attributes>
+      <primitive id="web" class="systemd" type="Work">
+        <meta_attributes id="web-meta">
+          <nvpair id="check" name="health-check" value="http://localhost/"/>
+        </meta_attributes>
+        <operations>
+          <op id="web-monitor" name="monitor" interval="10s"/>
+        </operations>
+      </primitive>
+    </clone>
+  </resources>
+  <constraints/>
+</configuration>
