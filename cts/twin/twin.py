@@ -31,7 +31,7 @@ from twin_judgment import Observation, Sample, find_violations, lost_s  # noqa: 
 from twin_services import SERVICES, Service  # noqa: E402
 from twin_site import PAIR, PLAIN, TRIO, Node, Side, isolate_from_host, wait_until  # noqa: E402
 
-RECOVERY_S = 60
+RECOVERY_S = 90
 CLIENTS = [client for service in SERVICES for client in service.clients()]
 ERRORS = (AssertionError, OSError, subprocess.SubprocessError)
 Result = dict[str, Any]
@@ -155,11 +155,12 @@ def run_event(twins: Twins, kind: Kind, failover_s: dict[str, float], recovery_s
     print(f"{logs.name:26} {'VIOLATION' if violations else 'ok':9} {time.time() - begun:3.0f} s "
           f" {format_losses([result])}  on {','.join(node.name for node in twins.cluster.targets)}")
     lines = [f"{one.rule.value}: {one.text}" for one in violations] + twins.notes
-    lines += [f"exempt: {one.text}" for one in find_violations(seen, failover_s, set()) if one not in violations]
+    lines += [f"exempt: {one.text}" for one in find_violations(seen, failover_s, set())
+              if one.rule.value not in result["violations"]]
     stall_s = max(after.at - one.at for one, after in itertools.pairwise(seen.plain))
     if stall_s > 0.7:
         lines.append(f"the host is overloaded: the clients stalled for {stall_s:.1f} s")
-    if violations:
+    if lines:
         lines += [] if seen.is_recovered else [f"problem: {one}" for one in twins.cluster.problems()]
         twins.save_logs(logs, seen, begun)
         lines.append(f"logs: {logs}")
@@ -171,14 +172,14 @@ def run_events(options: argparse.Namespace, events: list[tuple[int, Kind]]) -> I
     twins, failover_s = None, None
     with isolate_from_host(), contextlib.ExitStack() as stack:
         for number, kind in events:
-            if not twins:
-                stack.close()
-                twins = Twins(options.shape, SERVICES, stack)
-            if not failover_s:
-                failover_s = twins.measure_failover()
-                print("one failover:", ", ".join(f"{one} {failover_s[one]:.1f} s" for one in CLIENTS), flush=True)
             result: Result = {"shape": options.shape, "kind": kind.name, "is_power_cut": kind.is_power_cut}
             try:
+                if not twins:
+                    stack.close()
+                    twins = Twins(options.shape, SERVICES, stack)
+                if not failover_s:
+                    failover_s = twins.measure_failover()
+                    print("one failover:", ", ".join(f"{one} {failover_s[one]:.1f} s" for one in CLIENTS), flush=True)
                 result |= run_event(twins, kind, failover_s, options.recovery, options.logs / f"{number}-{kind.name}")
                 if result["violations"]:
                     if twins.cluster.repair():
@@ -187,6 +188,8 @@ def run_events(options: argparse.Namespace, events: list[tuple[int, Kind]]) -> I
                         twins = None
             except ERRORS as error:
                 print(f"{number}-{kind.name} ERROR {error}", flush=True)
+                if not failover_s:
+                    raise
                 twins = None
             yield result
 

@@ -17,6 +17,7 @@ from twin_services import BACKEND, Service
 INTERVAL_S = 0.2
 CONNECT_S = 0.5  # Below TCP's first retransmission, which would hide an outage.
 ANSWER_S = 4
+SILENCE_S = 0.5
 
 
 async def fetch(service: Service, path: str) -> bool:
@@ -41,6 +42,7 @@ class Clients(threading.Thread):
         self.samples: list[Sample] = []  # In order, on the monotonic clock.
         self.backend_status: int | None = 200  # None: it closes each connection.
         self.backend_delay_s = 0.0
+        self.answered_at: dict[str, float] = {}
         self.is_stopping = False
 
     def run(self) -> None:
@@ -65,9 +67,21 @@ class Clients(threading.Thread):
 
     async def sample(self) -> Sample:
         at, state = time.monotonic(), self.observe()
-        requests = {client: asyncio.create_task(fetch(service, path))
+        requests = {client: asyncio.create_task(self.is_served(client, service, path))
                     for service in self.services for client, path in zip(service.clients(), service.paths)}
         return Sample(at, frozenset([client for client, request in requests.items() if not await request]), *state)
+
+    async def is_served(self, client: str, service: Service, path: str) -> bool:
+        """A slow service keeps answering. A stalled one does not, and that time is lost even if
+        the answers arrive in the end."""
+        begun = time.monotonic()
+        request = asyncio.create_task(fetch(service, path))
+        await asyncio.wait([request], timeout=SILENCE_S)
+        is_stalled = not request.done() and self.answered_at.get(client, 0) < begun
+        if not await request:
+            return False
+        self.answered_at[client] = time.monotonic()
+        return not is_stalled
 
     async def serve_backend(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         with contextlib.suppress(OSError, asyncio.CancelledError), contextlib.closing(writer):

@@ -86,6 +86,7 @@ TYPO = f"echo 'gzipp on;' >{EXTRA}"
 # What dpkg does to a running service, without the seconds that it needs to read its database.
 UPGRADE = ("cp -a /usr/sbin/nginx /usr/sbin/nginx.new; mv /usr/sbin/nginx.new /usr/sbin/nginx;"
            " /var/lib/dpkg/info/nginx.postinst configure 1.22")
+NEW_MASTER = 'test "$(readlink /proc/$(cat /run/nginx.pid)/exe)" = /usr/sbin/nginx'
 FILL = "fallocate -l 3G /disk/fill || true; ! head -c 64M /dev/zero >/disk/fill2"
 CONNECT = port("master ring up")
 
@@ -112,8 +113,8 @@ KINDS = [
          f"rm {EXTRA}; systemctl try-reload-or-restart $UNIT", Place.ALL),
     firewall("port-closed", "iifname eth0 tcp dport 80 drop"),
     # Upgrades.
-    Kind("upgrade", UPGRADE),
-    Kind("upgrade-standby", UPGRADE, place=Place.STANDBY, exemptions=BY_HAND),
+    Kind("upgrade", f"{UPGRADE}; {NEW_MASTER}"),
+    Kind("upgrade-standby", UPGRADE, place=Place.STANDBY),
     Kind("upgrade-slow", "systemctl daemon-reload; systemctl try-restart $UNIT", place=Place.ALL, unit="slow"),
     Kind("upgrade-systemd", "systemctl daemon-reexec; systemctl restart systemd-journald", place=Place.ALL),
     Kind("needrestart", "systemctl try-restart $UNIT $(systemctl -q is-active musterd && echo musterd)"),
@@ -146,6 +147,7 @@ KINDS = [
     Kind("switch-reboot", port("down"), connect_in_turn, Place.ALL, exemptions=CUT_OFF),
     # Pauses.
     pause("pause-short", 0.5, Place.ACTIVE),
+    pause("pause-medium", 5, Place.ACTIVE, (*CUT_OFF, RESUMED)),
     pause("pause-long", 12, Place.ACTIVE, (*CUT_OFF, RESUMED)),
     pause("pause-standby", 5, Place.STANDBY, CUT_OFF),
     # Disks.

@@ -80,6 +80,6 @@ def find_violations(seen: Observation, failover_s: dict[str, float], exempt: set
             found.append(Violation(Rule.STATUS, f"{text}, for {seconds:.1f} s"))
     if not seen.is_recovered:
         last = seen.cluster[-1]
-        found.append(Violation(Rule.RECOVERY, f"{last.health} {last.at - seen.undone_at:.0f} s after the cause was"
-                                              f" gone; failing clients: {', '.join(sorted(last.failed)) or 'none'}"))
+        found.append(Violation(Rule.RECOVERY, f"incomplete {last.at - seen.undone_at:.0f} s after the cause was gone;"
+                                              f" status: {last.health}; failing clients: {sorted(last.failed)}"))
     return found

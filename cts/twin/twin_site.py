@@ -282,6 +282,12 @@ class Side:
                 return node
         raise AssertionError(f"{unit} runs on no node")
 
+    def is_redundant(self) -> bool:
+        """The status is healthy even if a failure still bans the only standby."""
+        status = self.status
+        return bool(status and status["cluster"]["tolerates"]
+                    and all(node["state"] == "online" for node in status["nodes"]))
+
     def is_calm(self, since: float) -> bool:
         samples = self.clients.samples
         if all(node.is_up for node in self.nodes):
@@ -289,7 +295,7 @@ class Side:
                 if one.at < since or one.failed or one.twice or one.health != "healthy":
                     break
                 if samples[-1].at - one.at >= CALM_S:
-                    return all(node["state"] == "online" for node in self.status.get("nodes", []))
+                    return self.shape == PLAIN or self.is_redundant()
         return False
 
     def settle(self, seconds: float) -> bool:
