@@ -34,6 +34,7 @@ enum {
     PROBE_MS = 50,
     RETRY_MS = 200,
     RETRIES_COUNT = 5,
+    ANSWERS_MAX = 256,
     MAPPED_SIZE_MIN = 16384,
 };
 
@@ -205,24 +206,23 @@ is_local_mac(const struct agent *agent, const uint8_t *mac)
                   memcmp(link->mac, mac, sizeof(link->mac)) == 0);
 }
 
-/* Other interfaces of this node on the same network answer too; they are no duplicates. */
+/* Other interfaces of this node on the same network answer too, and a switch can answer for the
+ * previous holder. Neither is a duplicate. */
 static bool
-duplicate_find(struct agent *agent, int wait_ms)
+duplicate_find(struct agent *agent, const struct mu_ip *source, int wait_ms)
 {
-    struct pollfd input = {.fd = agent->neighbor.fd, .events = POLLIN};
-    int64_t left_us = (int64_t)wait_ms * 1000;
     int64_t deadline_us;
 
-    if (!agent->params.detects_duplicates || mu_neighbor_probe(&agent->neighbor, NULL) < 0) {
+    if (!agent->params.detects_duplicates || mu_neighbor_probe(&agent->neighbor, source) < 0) {
         return false;
     }
-    deadline_us = mu_clock_monotonic_us() + left_us;
-    while (left_us > 0 && poll(&input, 1, (int)((left_us + 999) / 1000)) > 0) {
-        if (mu_neighbor_receive(&agent->neighbor, agent->other_mac) &&
-            !is_local_mac(agent, agent->other_mac)) {
-            return true;
+    deadline_us = mu_clock_monotonic_us() + (int64_t)wait_ms * 1000;
+    for (int i = 0;
+         i < ANSWERS_MAX && mu_neighbor_await(&agent->neighbor, deadline_us, agent->other_mac);
+         i++) {
+        if (!is_local_mac(agent, agent->other_mac)) {
+            return mu_neighbor_confirm(&agent->neighbor, agent->other_mac, wait_ms);
         }
-        left_us = deadline_us - mu_clock_monotonic_us();
     }
     return false;
 }
@@ -231,11 +231,11 @@ duplicate_find(struct agent *agent, int wait_ms)
 static bool
 duplicate_find_lasting(struct agent *agent)
 {
-    bool is_found = duplicate_find(agent, START_PROBE_MS);
+    bool is_found = duplicate_find(agent, NULL, START_PROBE_MS);
 
     for (int i = 0; i < RETRIES_COUNT && is_found; i++) {
         (void)poll(NULL, 0, RETRY_MS);
-        is_found = duplicate_find(agent, PROBE_MS);
+        is_found = duplicate_find(agent, NULL, PROBE_MS);
     }
     return is_found;
 }
@@ -510,7 +510,7 @@ monitor(struct agent *agent)
         return OCF_SUCCESS;
     }
     /* In a split, two holders that both announce would take turns with the clients. */
-    is_duplicate = duplicate_find(agent, PROBE_MS);
+    is_duplicate = duplicate_find(agent, NULL, PROBE_MS);
     for (uint32_t i = 0; !(is_duplicate && agent->is_stateless) && i < agent->params.refresh_count;
          i++) {
         announcement_send(agent);

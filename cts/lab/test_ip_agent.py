@@ -56,6 +56,18 @@ class Address(LabTest):
             self.call("stop", ip, cidr_netmask="wrong")
             self.call("monitor", ip, 7)
 
+    def test_the_cache_of_a_switch_is_no_duplicate(self):
+        ip = "192.0.2.106"
+        port = "ip link set node1 type bridge_slave proxy_arp_wifi"
+        self.call("start", ip, arp_count=1)
+        self.lab.shell("client", f"{port} on; ip neighbor replace {ip} dev svc"
+                                 f" lladdr {self.network.macs['node1']}")
+        self.addCleanup(self.lab.shell, "client", f"{port} off")
+        self.assertIn("in use", self.call("start", ip, 1, "node2"))
+        self.call("stop", ip)
+        for action in "start", "monitor", "stop":
+            self.call(action, ip, node="node2", arp_count=1)
+
     def test_announcements_repeat_until_the_stop(self):
         ip = "192.0.2.101"
         with self.network.open_socket(socket.AF_PACKET, socket.SOCK_DGRAM) as listener:

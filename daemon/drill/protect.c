@@ -424,7 +424,8 @@ address_probe(struct step *step)
         return; /* A tunnel has no neighbors; the start reports any other cause. */
     }
     for (int i = 0; i < PROBES_COUNT; i++) {
-        if (answer_await(&neighbor, &state, NULL, mac)) {
+        if (answer_await(&neighbor, &state, NULL, mac) &&
+            mu_neighbor_confirm(&neighbor, mac, PROBE_MS)) {
             step_fail(step, "--ip",
                       "address %s is in use by host %02x:%02x:%02x:%02x:%02x:%02x on %s; remove it "
                       "from that host, or choose another address",

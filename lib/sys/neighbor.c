@@ -7,13 +7,15 @@
 #include <netinet/if_ether.h>
 #include <netinet/ip6.h>
 #include <netpacket/packet.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/array.h"
+#include "sys/clock.h"
 
-enum { RECEIVE_MAX = 256, HOP_LIMIT = 255 };
+enum { RECEIVE_MAX = 256, HOP_LIMIT = 255, PROBES_COUNT = 3 };
 
 /* A solicitation or an advertisement. */
 struct discovery {
@@ -111,9 +113,9 @@ packet_send(int fd, const struct sockaddr_ll *to, const void *packet, size_t siz
 }
 
 static int
-arp_send(const struct mu_neighbor *neighbor, const struct mu_ip *source)
+arp_send(const struct mu_neighbor *neighbor, const struct mu_ip *source, const uint8_t *mac)
 {
-    const struct sockaddr_ll to = endpoint_make(neighbor);
+    struct sockaddr_ll to = endpoint_make(neighbor);
     struct ether_arp packet = {
         .ea_hdr = {htons(ARPHRD_ETHER), htons(ETH_P_IP), ETH_ALEN, MU_IP_V4_SIZE,
                    htons(ARPOP_REQUEST)},
@@ -123,6 +125,9 @@ arp_send(const struct mu_neighbor *neighbor, const struct mu_ip *source)
     memcpy(packet.arp_tpa, neighbor->ip.bytes, MU_IP_V4_SIZE);
     if (source) {
         memcpy(packet.arp_spa, source->bytes, MU_IP_V4_SIZE);
+    }
+    if (mac) {
+        memcpy(to.sll_addr, mac, ETH_ALEN);
     }
     return packet_send(neighbor->fd, &to, &packet, sizeof(packet));
 }
@@ -147,7 +152,7 @@ checksum_compute(const struct discovery *packet, size_t size)
 /* Completes a packet that has its types and a multicast destination. */
 static int
 discovery_send(const struct mu_neighbor *neighbor, struct discovery *packet,
-               const struct mu_ip *source)
+               const struct mu_ip *source, const uint8_t *mac)
 {
     size_t size = source ? sizeof(*packet) : offsetof(struct discovery, option);
     struct sockaddr_ll to = endpoint_make(neighbor);
@@ -165,11 +170,15 @@ discovery_send(const struct mu_neighbor *neighbor, struct discovery *packet,
     packet->icmp.icmp6_cksum = checksum_compute(packet, size);
     memset(to.sll_addr, 0x33, 2); /* RFC 2464, 7. */
     memcpy(to.sll_addr + 2, packet->ip.ip6_dst.s6_addr + 12, 4);
+    if (mac) {
+        memcpy(to.sll_addr, mac, ETH_ALEN);
+    }
     return packet_send(neighbor->fd, &to, packet, size);
 }
 
-int
-mu_neighbor_probe(const struct mu_neighbor *neighbor, const struct mu_ip *source)
+/* Unless 'mac' is null, only that host gets the frame. For IPv6, RFC 6085 allows this. */
+static int
+request_send(const struct mu_neighbor *neighbor, const struct mu_ip *source, const uint8_t *mac)
 {
     const uint8_t *ip = neighbor->ip.bytes;
     struct discovery packet = {
@@ -179,8 +188,14 @@ mu_neighbor_probe(const struct mu_neighbor *neighbor, const struct mu_ip *source
         .option.nd_opt_type = ND_OPT_SOURCE_LINKADDR,
     };
 
-    return is_ipv4(neighbor) ? arp_send(neighbor, source)
-                             : discovery_send(neighbor, &packet, source);
+    return is_ipv4(neighbor) ? arp_send(neighbor, source, mac)
+                             : discovery_send(neighbor, &packet, source, mac);
+}
+
+int
+mu_neighbor_probe(const struct mu_neighbor *neighbor, const struct mu_ip *source)
+{
+    return request_send(neighbor, source, NULL);
 }
 
 int
@@ -193,8 +208,8 @@ mu_neighbor_announce(const struct mu_neighbor *neighbor, bool is_router)
         .option.nd_opt_type = ND_OPT_TARGET_LINKADDR,
     };
 
-    return is_ipv4(neighbor) ? arp_send(neighbor, &neighbor->ip)
-                             : discovery_send(neighbor, &packet, &neighbor->ip);
+    return is_ipv4(neighbor) ? arp_send(neighbor, &neighbor->ip, NULL)
+                             : discovery_send(neighbor, &packet, &neighbor->ip, NULL);
 }
 
 bool
@@ -225,4 +240,52 @@ mu_neighbor_receive(const struct mu_neighbor *neighbor, uint8_t *ret_mac)
         }
     }
     return false;
+}
+
+bool
+mu_neighbor_await(const struct mu_neighbor *neighbor, int64_t deadline_us, uint8_t *ret_mac)
+{
+    struct pollfd input = {.fd = neighbor->fd, .events = POLLIN};
+
+    while (!mu_neighbor_receive(neighbor, ret_mac)) {
+        const int64_t left_us = deadline_us - mu_clock_monotonic_us();
+
+        if (left_us <= 0) {
+            return false;
+        }
+        (void)poll(&input, 1, (int)((left_us + 999) / 1000));
+    }
+    return true;
+}
+
+/* Sends probes to 'receiver', and counts the answers in the name of 'host'. There are several, so
+ * that a lost packet or an announcement of the host does not hide a duplicate. */
+static unsigned
+answers_count(const struct mu_neighbor *neighbor, const uint8_t *receiver, int wait_ms,
+              const uint8_t *host)
+{
+    uint8_t mac[ETH_ALEN];
+    unsigned count = 0;
+    int64_t deadline_us;
+
+    for (int i = 0; i < PROBES_COUNT; i++) {
+        (void)request_send(neighbor, NULL, receiver);
+    }
+    deadline_us = mu_clock_monotonic_us() + (int64_t)wait_ms * 1000;
+    for (int i = 0; i < RECEIVE_MAX && mu_neighbor_await(neighbor, deadline_us, mac); i++) {
+        count += memcmp(mac, host, ETH_ALEN) == 0;
+    }
+    return count;
+}
+
+/* Most caches leave a unicast request to its receiver. A Linux bridge also answers it, but then
+ * does so whatever the receiver is, and a host that has the address adds its own answer. */
+bool
+mu_neighbor_confirm(const struct mu_neighbor *neighbor, const uint8_t *mac, int wait_ms)
+{
+    static const uint8_t unassigned[ETH_ALEN] = {0x00, 0x00, 0x5e,
+                                                 0x00, 0x53, 0x00}; /* RFC 7042. */
+    const unsigned count = answers_count(neighbor, mac, wait_ms, mac);
+
+    return count > 0 && count > answers_count(neighbor, unassigned, wait_ms, mac);
 }

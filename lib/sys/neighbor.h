@@ -5,7 +5,7 @@
 /* Neighbor: asks which host on an Ethernet has an address, and announces an address. It uses ARP
  * for IPv4 (RFC 826, RFC 5227) and neighbor discovery for IPv6 (RFC 4861), and needs CAP_NET_RAW.
  *
- * Nothing waits for the network: poll 'fd'. But the kernel takes some 10 ms to close the last
+ * Only functions with a time limit wait. But the kernel takes some 10 ms to close the last
  * descriptor of a packet socket, so an event loop keeps it open between probes. Functions that
  * return int return 0 or a negative errno. */
 
@@ -34,5 +34,12 @@ int mu_neighbor_announce(const struct mu_neighbor *neighbor, bool is_router);
 /* Reads the next packet in which another interface claims the address. Returns false if none is
  * pending. 'ret_mac' is optional, and has MU_NETLINK_MAC_SIZE bytes. */
 bool mu_neighbor_receive(const struct mu_neighbor *neighbor, uint8_t *ret_mac);
+
+/* As mu_neighbor_receive(), but waits until 'deadline_us' of mu_clock_monotonic_us(). */
+bool mu_neighbor_await(const struct mu_neighbor *neighbor, int64_t deadline_us, uint8_t *ret_mac);
+
+/* Returns whether the host 'mac' itself answers for the address, and not only a switch from its
+ * cache (RFC 9161). It takes up to twice 'wait_ms'. */
+bool mu_neighbor_confirm(const struct mu_neighbor *neighbor, const uint8_t *mac, int wait_ms);
 
 #endif /* MU_SYS_NEIGHBOR_H */
