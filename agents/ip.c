@@ -206,14 +206,27 @@ is_local_mac(const struct agent *agent, const uint8_t *mac)
                   memcmp(link->mac, mac, sizeof(link->mac)) == 0);
 }
 
+/* A holder must not probe. It cannot just listen either, because Linux does not defend an address.
+ * The source is the node's own, since the other holder ignores one that it has itself. */
+static int
+request_send(const struct agent *agent)
+{
+    if (!instance_find(agent)) {
+        return mu_neighbor_probe(&agent->neighbor);
+    }
+    return mu_neighbor_request(
+        &agent->neighbor,
+        mu_netlink_find_own_address(&agent->state, agent->link->index, &agent->params.ip));
+}
+
 /* Other interfaces of this node on the same network answer too, and a switch can answer for the
  * previous holder. Neither is a duplicate. */
 static bool
-duplicate_find(struct agent *agent, const struct mu_ip *source, int wait_ms)
+duplicate_find(struct agent *agent, int wait_ms)
 {
     int64_t deadline_us;
 
-    if (!agent->params.detects_duplicates || mu_neighbor_probe(&agent->neighbor, source) < 0) {
+    if (!agent->params.detects_duplicates || request_send(agent) < 0) {
         return false;
     }
     deadline_us = mu_clock_monotonic_us() + (int64_t)wait_ms * 1000;
@@ -231,11 +244,11 @@ duplicate_find(struct agent *agent, const struct mu_ip *source, int wait_ms)
 static bool
 duplicate_find_lasting(struct agent *agent)
 {
-    bool is_found = duplicate_find(agent, NULL, START_PROBE_MS);
+    bool is_found = duplicate_find(agent, START_PROBE_MS);
 
     for (int i = 0; i < RETRIES_COUNT && is_found; i++) {
         (void)poll(NULL, 0, RETRY_MS);
-        is_found = duplicate_find(agent, NULL, PROBE_MS);
+        is_found = duplicate_find(agent, PROBE_MS);
     }
     return is_found;
 }
@@ -510,7 +523,7 @@ monitor(struct agent *agent)
         return OCF_SUCCESS;
     }
     /* In a split, two holders that both announce would take turns with the clients. */
-    is_duplicate = duplicate_find(agent, NULL, PROBE_MS);
+    is_duplicate = duplicate_find(agent, PROBE_MS);
     for (uint32_t i = 0; !(is_duplicate && agent->is_stateless) && i < agent->params.refresh_count;
          i++) {
         announcement_send(agent);

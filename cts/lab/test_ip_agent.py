@@ -68,6 +68,28 @@ class Address(LabTest):
         for action in "start", "monitor", "stop":
             self.call(action, ip, node="node2", arp_count=1)
 
+    def test_a_monitor_sends_no_probe(self):
+        ip = "192.0.2.107"
+        self.call("start", ip, arp_count=0)
+        self.addCleanup(self.call, "stop", ip)
+        with self.network.open_socket(socket.AF_PACKET, socket.SOCK_DGRAM) as listener:
+            listener.bind(("svc", ETH_P_ARP))
+            listener.settimeout(60)
+            self.call("monitor", ip)
+            while (packet := listener.recv(64))[24:28] != socket.inet_aton(ip):
+                pass
+        self.assertEqual(socket.inet_ntoa(packet[14:18]), "192.0.2.1")
+
+    def test_the_check_of_a_gateway_does_not_claim_its_address(self):
+        router = "2001:db8:7::1"
+        self.lab.shell("node2", "ip -6 address flush dev svc scope link")
+        self.good("configure", "primitive", "far", "ocf:muster:ip", "params", "ip=2001:db8:7::10",
+                  "nic=svc", "cidr_netmask=64", f"gateway={router}")
+        self.addCleanup(self.good, "configure", "delete", "--force", "far")
+        self.lab.wait(lambda: str(self.lab.nodes_told("node1")).count("no-gateway") == 2, "both ask")
+        self.lab.shell("client", f"ip address add {router}/64 dev svc")
+        self.lab.wait(lambda: "no-gateway" not in str(self.lab.nodes_told("node1")), "both get answers")
+
     def test_announcements_repeat_until_the_stop(self):
         ip = "192.0.2.101"
         with self.network.open_socket(socket.AF_PACKET, socket.SOCK_DGRAM) as listener:

@@ -314,7 +314,7 @@ answer_await(const struct mu_neighbor *neighbor, const struct mu_netlink_state *
 {
     const struct mu_instant deadline = mu_instant_after(mu_clock_now(), PROBE_MS);
 
-    (void)mu_neighbor_probe(neighbor, source);
+    (void)mu_neighbor_request(neighbor, source);
     for (int64_t left_ms = PROBE_MS; left_ms > 0; left_ms = deadline.ms - mu_clock_now().ms) {
         if (poll(&(struct pollfd){.fd = neighbor->fd, .events = POLLIN}, 1, (int)left_ms) > 0 &&
             mu_neighbor_receive(neighbor, ret_mac) && !is_own_mac(state, ret_mac)) {

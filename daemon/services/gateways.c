@@ -48,8 +48,8 @@ request_send(struct mu_gateway *gateway, const struct mu_netlink_state *state,
 
     if (!error) {
         memcpy(gateway->neighbor.mac, link->mac, sizeof(link->mac)); /* A bond can change it. */
-        (void)mu_neighbor_probe(&gateway->neighbor,
-                                mu_netlink_find_source(state, link->index, &ip));
+        (void)mu_neighbor_request(&gateway->neighbor,
+                                  mu_netlink_find_source(state, link->index, &ip));
     } else if (error != gateway->open_error) {
         mu_log(
             MU_TRACE_WARNING,

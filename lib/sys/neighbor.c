@@ -193,9 +193,21 @@ request_send(const struct mu_neighbor *neighbor, const struct mu_ip *source, con
 }
 
 int
-mu_neighbor_probe(const struct mu_neighbor *neighbor, const struct mu_ip *source)
+mu_neighbor_probe(const struct mu_neighbor *neighbor)
 {
-    return request_send(neighbor, source, NULL);
+    return request_send(neighbor, NULL, NULL);
+}
+
+int
+mu_neighbor_request(const struct mu_neighbor *neighbor, const struct mu_ip *source)
+{
+    const uint8_t *mac = neighbor->mac;
+    /* RFC 2464, 5. The answer comes to our MAC address, so the kernel need not have the address. */
+    const struct mu_ip link_local = {MU_IP_V6_SIZE,
+                                     {0xfe, 0x80, [8] = (uint8_t)(mac[0] ^ 2U), mac[1], mac[2],
+                                      0xff, 0xfe, mac[3], mac[4], mac[5]}};
+
+    return request_send(neighbor, source || is_ipv4(neighbor) ? source : &link_local, NULL);
 }
 
 int

@@ -23,9 +23,13 @@ MU_NODISCARD int mu_neighbor_open(struct mu_neighbor *neighbor, const struct mu_
                                   const struct mu_ip *ip);
 void mu_neighbor_close(struct mu_neighbor *neighbor);
 
-/* Sends one request. A null 'source' makes it a probe for duplicates, which changes no cache. Not
- * every router answers that; for a gateway, pass mu_netlink_find_source(). */
-int mu_neighbor_probe(const struct mu_neighbor *neighbor, const struct mu_ip *source);
+/* Sends one probe for duplicates. It claims the address: a host that is just configuring it gives
+ * it up (RFC 4862, 5.4.3), so a probe is not for periodic checks (RFC 5227, 2.1). */
+int mu_neighbor_probe(const struct mu_neighbor *neighbor);
+
+/* Sends one ordinary request. If 'source' is null, IPv6 uses a link-local address, and IPv4 can
+ * only send a probe. */
+int mu_neighbor_request(const struct mu_neighbor *neighbor, const struct mu_ip *source);
 
 /* Sends one gratuitous ARP request or unsolicited neighbor advertisement. IPv6 hosts delete their
  * routes through the address unless 'is_router' is set. */

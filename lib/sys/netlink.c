@@ -439,9 +439,9 @@ mu_netlink_find_gateway(const struct mu_netlink_state *state, uint32_t link, con
     return best ? &best->gateway : NULL;
 }
 
-const struct mu_ip *
-mu_netlink_find_source(const struct mu_netlink_state *state, uint32_t link,
-                       const struct mu_ip *neighbor)
+static const struct mu_ip *
+oldest_find(const struct mu_netlink_state *state, uint32_t link, const struct mu_ip *neighbor,
+            bool is_tagged)
 {
     const struct mu_ip *oldest = NULL;
 
@@ -449,12 +449,34 @@ mu_netlink_find_source(const struct mu_netlink_state *state, uint32_t link,
     for (size_t i = 0; i < state->addresses.count; i++) {
         const struct mu_netlink_address *one = &state->addresses.items[i];
 
-        if (one->link == link && !one->is_rejected && (!oldest || one->ip.size == MU_IP_V6_SIZE) &&
+        if (one->link == link && !one->is_rejected && one->is_tagged == is_tagged &&
+            (!oldest || one->ip.size == MU_IP_V6_SIZE) && !mu_ip_equal(neighbor, &one->ip) &&
             mu_ip_is_in_subnet(neighbor, &one->ip, one->prefix)) {
             oldest = &one->ip;
         }
     }
     return oldest;
+}
+
+const struct mu_ip *
+mu_netlink_find_own_address(const struct mu_netlink_state *state, uint32_t link,
+                            const struct mu_ip *neighbor)
+{
+    return oldest_find(state, link, neighbor, false);
+}
+
+const struct mu_ip *
+mu_netlink_find_source(const struct mu_netlink_state *state, uint32_t link,
+                       const struct mu_ip *neighbor)
+{
+    static const struct mu_ip link_local = {MU_IP_V6_SIZE, {0xfe, 0x80}};
+    const struct mu_ip *own = mu_netlink_find_own_address(state, link, neighbor);
+
+    if (own) {
+        return own;
+    }
+    return neighbor->size == MU_IP_V6_SIZE ? mu_netlink_find_own_address(state, link, &link_local)
+                                           : oldest_find(state, link, neighbor, true);
 }
 
 /* In 'wanted', a link or prefix of 0 matches any. */

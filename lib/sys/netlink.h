@@ -106,7 +106,11 @@ const struct mu_netlink_address *mu_netlink_find_address(const struct mu_netlink
 const struct mu_ip *mu_netlink_find_gateway(const struct mu_netlink_state *state, uint32_t link,
                                             const struct mu_ip *ip);
 
-/* Returns an address of 'link' in the subnet of 'neighbor'. */
+/* Returns another address of 'link' in the subnet of 'neighbor' that is not tagged. */
+const struct mu_ip *mu_netlink_find_own_address(const struct mu_netlink_state *state, uint32_t link,
+                                                const struct mu_ip *neighbor);
+
+/* Likewise, or else a link-local IPv6 address, or a tagged IPv4 address in the subnet. */
 const struct mu_ip *mu_netlink_find_source(const struct mu_netlink_state *state, uint32_t link,
                                            const struct mu_ip *neighbor);
 
