@@ -3,6 +3,7 @@
  *
  * A stop or a probe never fails because of a parameter or a missing interface. A monitor ignores
  * the carrier, which is the scheduler's concern, and never gives up the address for a duplicate.
+ * It adds a missing address only between its start and its stop, and if the daemon permits it.
  *
  * The kernel sleeps when the last descriptor of a packet socket is closed. A start leaves that
  * to its background process, because clients are waiting. */
@@ -13,6 +14,8 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <syslog.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "agents/exit_reason.h"
@@ -21,19 +24,18 @@
 #include "base/text.h"
 #include "base/value.h"
 #include "model/ip_params.h"
+#include "sys/address_record.h"
 #include "sys/clock.h"
 #include "sys/neighbor.h"
 #include "sys/spawn.h"
-
-/* Has an empty file for each address that is the cluster's. Like the addresses, and unlike
- * /run/muster, it outlives the daemon. An address that was taken over has no tag in the kernel. */
-#define MARKS_DIRECTORY "/run/muster-ip"
 
 enum {
     START_PROBE_MS = 3, /* It prolongs every move. The first monitor finds a slower host. */
     PROBE_MS = 50,
     RETRY_MS = 200,
     RETRIES_COUNT = 5,
+    RESTORES_MAX = 10, /* In a series, which ends after RESTORE_PAUSE_S without one. */
+    RESTORE_PAUSE_S = 5,
     ANSWERS_MAX = 256,
     MAPPED_SIZE_MIN = 16384,
 };
@@ -107,17 +109,19 @@ error_report(const struct agent *agent, const char *action, int error)
 static const char *
 mark_get_path(const struct agent *agent, const struct mu_ip *ip, uint32_t link)
 {
-    return mu_text_make(agent->arena, MARKS_DIRECTORY "/%s%%%u", mu_ip_format(ip).text, link);
+    return mu_text_make(agent->arena, MU_ADDRESS_RECORD_DIRECTORY "/%s%%%u", mu_ip_format(ip).text,
+                        link);
 }
 
 static bool
 mark_create(const struct agent *agent, uint32_t link)
 {
-    (void)mkdir(MARKS_DIRECTORY, 0755);
+    (void)mkdir(MU_ADDRESS_RECORD_DIRECTORY, 0755);
     return mknod(mark_get_path(agent, &agent->params.ip, link), S_IFREG | 0644, 0) == 0 ||
            errno == EEXIST;
 }
 
+/* An address that was taken over has no tag in the kernel. */
 static bool
 is_marked(const struct agent *agent, const struct mu_netlink_address *address)
 {
@@ -358,7 +362,7 @@ validate(struct agent *agent)
 {
     struct mu_ip_params *params = &agent->params;
     const struct mu_netlink_choice choice =
-        mu_netlink_choose(&agent->state, &params->ip, params->nic, params->prefix);
+        mu_address_record_choose(&agent->state, &params->ip, params->nic, params->prefix);
     struct mu_errbuf err;
 
     agent->link = choice.link;
@@ -411,7 +415,7 @@ address_add(const struct agent *agent)
                                             !mu_text_equal_or_null(params->broadcast, "-"));
     }
     if (!mark_create(agent, address.link)) {
-        return error_report(agent, "create a file in " MARKS_DIRECTORY " for", -errno);
+        return error_report(agent, "create a file in " MU_ADDRESS_RECORD_DIRECTORY " for", -errno);
     }
     rc = mu_netlink_add_address(&address, &options);
     return rc < 0 ? error_report(agent, "add", rc) : OCF_SUCCESS;
@@ -483,6 +487,73 @@ stop(struct agent *agent)
             (void)unlink(mark_get_path(agent, &agent->params.ip, link->index));
         }
     }
+    mu_address_record_prune(state, &agent->params.ip);
+    return OCF_SUCCESS;
+}
+
+static int
+state_read(struct agent *agent, bool chooses_link)
+{
+    const int rc = mu_netlink_read(agent->arena,
+                                   chooses_link && !(agent->params.nic && agent->params.prefix)
+                                       ? MU_NETLINK_ALL
+                                       : MU_NETLINK_LINKS | MU_NETLINK_ADDRESSES,
+                                   &agent->state);
+
+    return rc < 0 ? error_report(agent, "list the interfaces for", rc) : OCF_SUCCESS;
+}
+
+/* A program that keeps removing the address makes the node unfit for it. The mark grows by a byte
+ * with each restoration of a series. */
+static bool
+restore_admit(const struct agent *agent, uint32_t link)
+{
+    const char *path = mark_get_path(agent, &agent->params.ip, link);
+    struct stat mark;
+    off_t count;
+
+    if (stat(path, &mark) < 0) {
+        return true; /* The interface was created anew. */
+    }
+    count = time(NULL) - mark.st_mtime <= RESTORE_PAUSE_S ? mark.st_size : 0;
+    return count < RESTORES_MAX && truncate(path, count + 1) == 0 &&
+           utimensat(AT_FDCWD, path, NULL, 0) == 0;
+}
+
+static int
+restore(struct agent *agent)
+{
+    const struct mu_ip_params *params = &agent->params;
+    struct mu_netlink_choice choice;
+    int rc;
+
+    if (!mu_value_bool(parameter_lookup(agent, "CRM_meta_may_restore_address"), false) ||
+        !mu_address_record_is_started(&params->ip)) {
+        return exit_reason_print(OCF_NOT_RUNNING, "address %s was removed from its interface",
+                                 agent->ip.text);
+    }
+    rc = state_read(agent, true);
+    if (rc != OCF_SUCCESS) {
+        return rc;
+    }
+    choice = mu_netlink_choose(&agent->state, &params->ip, params->nic, params->prefix);
+    /* The daemon reports the lost link, and runs the monitor again when the link returns. */
+    if (!choice.link || choice.prefix == 0 ||
+        mu_netlink_find_lost_carrier(&agent->state, choice.link)) {
+        return OCF_SUCCESS;
+    }
+    if (!restore_admit(agent, choice.link->index)) {
+        return exit_reason_print(
+            OCF_NOT_RUNNING,
+            "address %s is removed from %s again and again; check the network configuration of the node",
+            agent->ip.text, choice.link->name);
+    }
+    if (start(agent) != OCF_SUCCESS) {
+        return OCF_NOT_RUNNING;
+    }
+    openlog("muster-ip", 0, LOG_DAEMON);
+    syslog(LOG_WARNING, "restored address %s, which was removed from interface \"%s\"",
+           agent->ip.text, choice.link->name);
     return OCF_SUCCESS;
 }
 
@@ -495,10 +566,7 @@ monitor(struct agent *agent)
     bool is_duplicate;
 
     if (!address) {
-        return is_probe
-                   ? OCF_NOT_RUNNING
-                   : exit_reason_print(OCF_NOT_RUNNING, "address %s was removed from its interface",
-                                       agent->ip.text);
+        return is_probe ? OCF_NOT_RUNNING : restore(agent);
     }
     /* One that was taken over stays the cluster's, even if the node loses its own address. */
     if (!address->is_tagged) {
@@ -571,10 +639,6 @@ main(int argc, char **argv)
     agent.ip = mu_ip_format(&agent.params.ip);
     agent.is_single = agent.params.prefix == agent.params.ip.size * 8U;
     agent.is_stateless = mu_value_bool(parameter_lookup(&agent, "CRM_meta_stateless"), false);
-    rc = mu_netlink_read(&arena,
-                         action->validates && !(agent.params.nic && agent.params.prefix)
-                             ? MU_NETLINK_ALL
-                             : MU_NETLINK_LINKS | MU_NETLINK_ADDRESSES,
-                         &agent.state);
-    return rc < 0 ? error_report(&agent, "list the interfaces for", rc) : action->run(&agent);
+    rc = state_read(&agent, action->validates);
+    return rc == OCF_SUCCESS ? action->run(&agent) : rc;
 }

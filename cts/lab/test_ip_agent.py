@@ -90,6 +90,26 @@ class Address(LabTest):
         self.lab.shell("client", f"ip address add {router}/64 dev svc")
         self.lab.wait(lambda: "no-gateway" not in str(self.lab.nodes_told("node1")), "both get answers")
 
+    def test_a_monitor_restores_only_a_started_address_that_is_free(self):
+        permit = {"CRM_meta_may_restore_address": "true", "arp_count": 1}
+        for ip in "192.0.2.108", "2001:db8::108":
+            remove = f"ip address flush to {ip}"
+            self.call("start", ip, arp_count=1)
+            self.lab.shell("node1", remove)
+            self.call("monitor", ip, 7)
+            self.call("probe", ip, 7, **permit)
+            self.call("monitor", ip, **permit)
+            self.assertTrue(self.network.holds("node1", ip))
+            self.lab.shell("node1", remove)
+            self.call("start", ip, node="node2", arp_count=1)
+            self.assertIn("in use", self.call("monitor", ip, 7, **permit))
+            self.call("stop", ip, node="node2")
+            mark = f"/run/muster-ip/{ip}%*"
+            self.lab.shell("node1", f"truncate -s 10 {mark}; touch -d tomorrow {mark}")
+            self.assertIn("again and again", self.call("monitor", ip, 7, **permit))
+            self.call("stop", ip)
+            self.call("monitor", ip, 7, **permit)
+
     def test_announcements_repeat_until_the_stop(self):
         ip = "192.0.2.101"
         with self.network.open_socket(socket.AF_PACKET, socket.SOCK_DGRAM) as listener:

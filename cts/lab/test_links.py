@@ -11,6 +11,7 @@ from lab import Lab, LabTest, run_tests  # noqa: E402
 
 ADDRESS = "192.0.2.10"
 ALERT = "/usr/sbin/alert_test"
+QUERY = "/usr/libexec/muster/pcmk/cibadmin -Q"
 ROUTER = "192.0.2.254"
 
 
@@ -91,8 +92,35 @@ ip link set switch up""")
         for node in self.lab.nodes_told("node1").values():
             self.assertEqual(node["attributes"], {})
 
-        self.lab.shell("node1", f"ip address del {ADDRESS}/24 dev svc")
+    def test_a_removed_address_is_restored_unless_it_is_unmanaged(self):
+        remove = f"ip address del {ADDRESS}/24 dev svc"
+        self.add_address()
+        for command in remove, "ip -4 address flush dev svc; ip address add 192.0.2.1/24 dev svc":
+            self.lab.shell("node1", command)
+            self.expect_on("node1")
+            self.assertNotIn("fail-count-vip", self.lab.shell("node1", QUERY))
+        self.good("resource", "unmanage", "vip")
+        self.settle()
+        self.lab.shell("node1", remove)
+        self.lab.wait(lambda: "fail-count-vip" in self.lab.shell("node1", QUERY), "the monitor fails")
+        self.assertNotIn(f" {ADDRESS}/", self.lab.shell("node1", "ip -o address"))
+        self.good("resource", "manage", "vip")
+        self.good("resource", "cleanup", "vip")
+
+    def test_a_subnet_that_vanishes_with_the_carrier_is_remembered(self):
+        cause = 'interface "svc" has no carrier'
+        self.add_address()
+        for node in "node2", "node1":
+            self.lab.shell(node, "ip link set switch down; ip -4 address flush dev svc")
+            self.lab.wait(lambda: "#links" in self.lab.nodes_told("node1")["node2"]["attributes"], "a report")
+        self.expect("outage", f"node2 cannot take over vip: {cause}",
+                    f"clients cannot reach vip on node1: {cause}")
+        self.lab.shell("node1", "ip link set switch up; ip address add 192.0.2.1/24 dev svc")
         self.expect_on("node1")
+        self.good("node", "standby", "node1")
+        self.addCleanup(self.good, "node", "online", "node1")
+        self.expect_on("node2")
+        self.assertNotIn("fail-count-vip", self.lab.shell("node1", QUERY))
 
     def test_a_guest_does_not_hide_the_dead_uplink_of_a_bridge(self):
         for node in self.lab.nodes:
@@ -223,6 +251,9 @@ class RemoteLinks(LabTest):
         self.lab.shell("remote1", "test ! -e /run/muster-ip")  # It has never started there.
         self.lab.shell("remote1", "ip link set switch up")
         self.assertEqual(self.expect_on("remote1"), [])
+        self.lab.shell("remote1", f"ip address del {ADDRESS}/24 dev svc")
+        self.expect_on("remote1")
+        self.assertNotIn("fail-count-vip", self.lab.shell("node1", QUERY))
         self.lab.shell("remote1", "ip link set switch down")
         self.assertEqual(self.expect_on("node1"), lost)
         self.good("resource", "restart", "remote1")

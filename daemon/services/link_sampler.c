@@ -9,17 +9,23 @@
 #include "base/text.h"
 #include "daemon/services/gateways.h"
 #include "daemon/services/interfaces.h"
+#include "sys/address_record.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 
-enum { RETRY_MS = 10000, ARENA_SIZE_MAX = 1 << 30 };
+enum { RETRY_MS = 10000, RECONFIGURE_MS = 1000, ARENA_SIZE_MAX = 1 << 30 };
 
 /* What is known of an address. It outlives changes of the configuration. */
 struct history {
     struct mu_address_damper damper;
     char interface[MU_NETLINK_NAME_SIZE];
-    uint32_t held_on; /* The index of the interface that has the address, or 0. */
-    bool was_lost;    /* The link was unusable in the last sample. */
+    uint32_t held_on;     /* The index of the interface that has the address, or 0. */
+    bool was_lost;        /* The link was unusable in the last sample. */
+    bool is_started;      /* The address is on this node, or was removed without a stop. */
+    bool had_own_address; /* The node had an address in the subnet when the link last worked. */
+    uint32_t link;        /* The index of the last interface that fitted, or 0. */
+    unsigned prefix;      /* The prefix length on 'link'. */
+    struct mu_instant reconfigure_end; /* The end of the wait for the subnet, or 0. */
 };
 
 struct address {
@@ -72,19 +78,90 @@ link_sample(struct mu_link_sampler *sampler, const struct address *address,
     return sample;
 }
 
+static const struct mu_netlink_link *
+link_choose(const struct mu_netlink_state *state, struct address *address)
+{
+    const struct mu_address_target *target = &address->target;
+    struct history *history = &address->history;
+    struct mu_netlink_choice choice;
+
+    if (target->kind != MU_ADDRESS_FOLLOWING) {
+        return mu_netlink_choose(state, &target->ip, target->nic, target->prefix).link;
+    }
+    choice = mu_address_record_choose(state, &target->ip, target->nic, target->prefix);
+    if (!choice.link || choice.prefix == 0) {
+        return history->link ? NULL : choice.link;
+    }
+    if (!(*target->nic && target->prefix) &&
+        (choice.link->index != history->link || choice.prefix != history->prefix)) {
+        mu_address_record_save_choice(&target->ip, choice);
+    }
+    history->link = choice.link->index;
+    history->prefix = choice.prefix;
+    return choice.link;
+}
+
+/* A network manager clears an interface before it configures it, and also needs a moment after the
+ * carrier has returned. That is no loss of the link. An address that was restored before the node's
+ * own would also become the source of outgoing connections. */
+static bool
+reconfiguration_await(const struct mu_netlink_state *state, struct address *address,
+                      struct mu_instant now)
+{
+    const struct mu_ip *ip = &address->target.ip;
+    struct history *history = &address->history;
+    const struct mu_netlink_link *link = mu_netlink_get_link(state, history->link);
+
+    if (link && !mu_netlink_find_lost_carrier(state, link)) {
+        const bool has_own = mu_netlink_find_own_address(state, link->index, ip) != NULL;
+
+        if (history->had_own_address && !has_own && (history->is_started || history->was_lost)) {
+            if (history->reconfigure_end.ms == 0) {
+                history->reconfigure_end = mu_instant_after(now, RECONFIGURE_MS);
+            }
+            if (!mu_instant_is_due(history->reconfigure_end, now)) {
+                return true;
+            }
+        }
+        history->had_own_address = has_own;
+    }
+    history->reconfigure_end.ms = 0;
+    return false;
+}
+
+/* Returns the interface that the report names. One that only lacks the subnet is not named, because
+ * it would be reported as missing. */
+static const char *
+interface_get_name(const struct mu_netlink_state *state, const struct mu_netlink_link *link,
+                   const char *nic)
+{
+    const struct mu_netlink_link *lost;
+
+    if (!link) {
+        return mu_netlink_find_link(state, nic) ? "" : nic;
+    }
+    lost = mu_netlink_find_lost_carrier(state, link);
+    return lost ? lost->name : link->name;
+}
+
 /* Returns when the address must be sampled again. */
 static struct mu_instant
 address_sample(struct mu_link_sampler *sampler, struct address *address, struct mu_instant now)
 {
+    const struct mu_netlink_state *state = mu_interfaces_get(sampler->interfaces);
     struct history *history = &address->history;
-    const struct mu_netlink_link *link =
-        mu_netlink_choose(mu_interfaces_get(sampler->interfaces), &address->target.ip,
-                          address->target.nic, address->target.prefix)
-            .link;
+    const struct mu_netlink_link *link = link_choose(state, address);
     struct mu_address_sample sample = link_sample(sampler, address, link, now);
-    const bool is_deleted = history->held_on != 0 && !sample.is_holder;
+    bool is_deleted;
     bool is_lost;
 
+    history->is_started = sample.is_holder || (history->is_started &&
+                                               mu_address_record_is_started(&address->target.ip));
+    is_deleted = !sample.is_holder && (history->held_on != 0 || history->is_started);
+    if (reconfiguration_await(state, address, now)) {
+        address->needs_monitor = false;
+        return history->reconfigure_end;
+    }
     /* IPaddr2 brings its interface up, and another resource might create it. */
     if (address->target.kind == MU_ADDRESS_REPORTED && !sample.is_holder &&
         sample.state > MU_ADDRESS_LINK_NO_CARRIER) {
@@ -94,16 +171,12 @@ address_sample(struct mu_link_sampler *sampler, struct address *address, struct 
     /* An address that vanishes with its link moves without a failed monitor. */
     address->needs_monitor = !is_lost && (is_deleted || history->was_lost);
     if (link || is_lost) {
-        const struct mu_netlink_link *lost =
-            link ? mu_netlink_find_lost_carrier(mu_interfaces_get(sampler->interfaces), link)
-                 : NULL;
-        const struct mu_netlink_link *named = lost ? lost : link;
-
         (void)mu_text_format(history->interface, sizeof(history->interface), "%s",
-                             named ? named->name : address->target.nic);
+                             interface_get_name(state, link, address->target.nic));
     }
     history->was_lost = is_lost;
     history->held_on = link && sample.is_holder ? link->index : 0;
+    sample.is_holder = history->is_started;
     return mu_address_damper_update(&history->damper, sample, now);
 }
 

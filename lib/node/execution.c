@@ -26,8 +26,8 @@ mu_core_is_deaf(const struct mu_core *core, struct mu_instant now)
     return core->phase == MU_CORE_ACTIVE && now.ms - core->lease.renewed.ms > LEASE_MS;
 }
 
-static bool
-is_lease_fresh(const struct mu_core *core)
+bool
+mu_execution_is_lease_fresh(const struct mu_core *core)
 {
     return core->phase == MU_CORE_ACTIVE && !core->lease.is_behind &&
            !mu_core_is_deaf(core, core->now);
@@ -204,7 +204,7 @@ launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_o
     struct mu_link_do run;
     uint32_t primitive;
 
-    if (!is_admitted(core, agents, flight) || !is_lease_fresh(core) ||
+    if (!is_admitted(core, agents, flight) || !mu_execution_is_lease_fresh(core) ||
         !way_clear(core, agents, flight)) {
         mu_agents_add_op_id(core, &agents->deferred, flight->op_id);
         return;
@@ -454,7 +454,7 @@ mu_execution_fence(struct mu_core *core, uint64_t op_id)
     if (is_begun) {
         return; /* It was said again while it waited. */
     }
-    if (is_busy || !is_lease_fresh(core)) {
+    if (is_busy || !mu_execution_is_lease_fresh(core)) {
         mu_agents_add_op_id(core, &agents->deferred, op_id);
         return;
     }
@@ -741,7 +741,7 @@ mu_execution_may_begin(struct mu_core *core)
             core, MU_MSG_PROMISED, MU_LANE_VIEW,
             mu_body_encode(&core->scratch, mu_body_promised, &nothing));
     }
-    return is_lease_fresh(core);
+    return mu_execution_is_lease_fresh(core);
 }
 
 void

@@ -73,6 +73,9 @@ bool mu_execution_is_inherited(const struct mu_agents *agents, const struct mu_p
 /* Each sends a result until it is applied. A refused operation is planned anew. */
 void mu_execution_report(struct mu_core *core, struct mu_body_result *result);
 void mu_execution_refuse(struct mu_core *core, uint64_t op_id);
+
+/* Returns whether the state is recent enough to launch operations from; see node/lease.h. */
+bool mu_execution_is_lease_fresh(const struct mu_core *core);
 void mu_execution_fail(struct mu_core *core, const struct mu_pending_op *pending,
                        const char *reason);
 /* Returns the digests of the parameters that 'done' has run with. */

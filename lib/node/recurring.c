@@ -295,6 +295,25 @@ has_joined(const struct mu_core *core, uint32_t node_id)
     return node && (node->state == MU_NODE_STATE_ACTIVE || node->state == MU_NODE_STATE_LEAVING);
 }
 
+/* The monitor of ocf:muster:ip adds a removed address again. That is a start without a plan, so it
+ * needs a current state in which a start would be released. A failure is left to the scheduler. */
+static bool
+may_restore_address(const struct mu_core *core, uint32_t node_id, struct mu_op op)
+{
+    const struct mu_state *state = &core->state;
+    const struct mu_state_history *row = history_row_find(core, node_id, op);
+    const struct mu_state_action start = {.task = MU_TASK_START,
+                                          .op.resource = op.resource,
+                                          .agent.class_name = "ocf",
+                                          .node_id = node_id};
+    struct mu_errbuf err;
+
+    return mu_execution_is_lease_fresh(core) && row && row->expected_rc == MU_RC_OK &&
+           row->rc != MU_RC_NOT_RUNNING && mu_safety_is_managed(state, op.resource) &&
+           mu_safety_may_release(state, &start, &err) &&
+           !mu_safety_is_said_of(state, mu_state_find_node(state, node_id), "maintenance");
+}
+
 static void
 recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_recurring *recurring)
 {
@@ -305,6 +324,7 @@ recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_rec
     uint32_t planned_count = 0;
     struct mu_core_exec *exec;
     struct mu_link_do run;
+    bool is_address;
     bool is_cached;
 
     /* A notification or a planned monitor only postpones the reaction to a change. */
@@ -322,6 +342,12 @@ recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_rec
     if (!is_cached && !has_joined(core, agents->node_id)) {
         return; /* With fewer meta attributes, its agent might find a fault where none is. */
     }
+    is_address = mu_address_link_classify(core->state.config, primitive) == MU_ADDRESS_FOLLOWING;
+    if (is_address && core->phase != MU_CORE_OFFLINE && !mu_execution_is_lease_fresh(core)) {
+        /* A network restart also interrupts Corosync, and the monitor could only fail now. */
+        recurring->due = mu_instant_after(core->now, EXPEDITED_RETRY_MS);
+        return;
+    }
     exec = mu_agents_add_exec(core, agents, MU_CORE_EXEC_RECURRING, op);
     recurring->exec_id = exec->exec_id;
     recurring->is_expedited = false;
@@ -333,6 +359,9 @@ recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_rec
     }
     mu_assert(run.request.timeout_ms >= 0);
     run.request.is_beside = pending != NULL;
+    if (is_address && may_restore_address(core, agents->node_id, op)) {
+        mu_agents_add_meta(core, &run, &(struct mu_pair){"may-restore-address", "true"}, 1);
+    }
     if (is_cached) {
         mu_agents_add_meta(core, &run, planned, planned_count);
     }
