@@ -133,21 +133,24 @@ resources_place(struct mu_sched *sched, const struct mu_link_limits *limits)
     mu_place_run(sched);
 }
 
-const struct mu_plan *
-mu_bare_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-             unsigned flags, const struct mu_sched_annotator *annotator)
+struct mu_sched *
+mu_bare_place(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+              unsigned flags, const struct mu_sched_annotator *annotator,
+              const struct mu_link_limits *limits)
 {
     struct mu_sched *sched = snapshot_read(arena, snapshot, flags, annotator);
-    struct mu_link_limits *limits;
 
-    if (flags & MU_SCHED_STATE) {
-        return mu_result_make(sched);
-    }
-    limits = mu_location_link_new(arena, snapshot);
-    resources_place(sched, limits);
-    while (mu_location_link_revise(sched, limits)) {
-        sched = snapshot_read(arena, snapshot, flags, annotator);
+    if (!(flags & MU_SCHED_STATE)) {
         resources_place(sched, limits);
+    }
+    return sched;
+}
+
+const struct mu_plan *
+mu_bare_plan(struct mu_sched *sched)
+{
+    if (sched->flags & MU_SCHED_STATE) {
+        return mu_result_make(sched);
     }
     actions_make(sched);
     mu_retry_run(sched);

@@ -2,11 +2,9 @@
 #include "sched/converge.h"
 
 #include "base/array.h"
-#include "sched/bare.h"
-#include "sched/inject_plan.h"
 
-static const char *
-disrupted_resource_find(const struct mu_plan *plan)
+const char *
+mu_converge_find_disrupted(const struct mu_plan *plan)
 {
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
@@ -20,10 +18,7 @@ disrupted_resource_find(const struct mu_plan *plan)
     return NULL;
 }
 
-enum {
-    ROUNDS_MAX = 8,    /* A cluster that converges needs fewer plans. */
-    CIRCLE_ROUNDS = 3, /* Actions that remain in the last rounds never converge. */
-};
+enum { CIRCLE_ROUNDS = 3 }; /* Actions that remain in the last rounds never converge. */
 
 static bool
 is_state_change(const struct mu_action *action)
@@ -39,20 +34,6 @@ affected_primitives_mark(const struct mu_plan *plan, bool *is_marked)
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         if (is_state_change(&plan->actions[i]) && plan->actions[i].primitive != MU_PLAN_NONE) {
             is_marked[plan->actions[i].primitive] = true;
-        }
-    }
-}
-
-/* Marks the primitives for which something is to be done for ever. */
-static void
-nonconverging_mark(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                   const struct mu_plan *plan, bool *is_restless)
-{
-    for (unsigned round = 1; round < ROUNDS_MAX && !mu_plan_is_empty(plan); round++) {
-        snapshot = mu_inject_plan(arena, snapshot, plan);
-        plan = mu_bare_plan(arena, snapshot, 0, NULL);
-        if (round >= ROUNDS_MAX - CIRCLE_ROUNDS) {
-            affected_primitives_mark(plan, is_restless);
         }
     }
 }
@@ -108,21 +89,19 @@ placement_keep(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
 const struct mu_plan *
 mu_converge_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                 const struct mu_plan *plan)
+                 const struct mu_plan *const plans[MU_CONVERGE_ROUNDS])
 {
-    const char *disturbed = disrupted_resource_find(plan);
+    const struct mu_plan *plan = plans[0];
+    bool *is_restless = mu_arena_new(arena, bool, snapshot->config->resources_count + 1);
     struct mu_plan *frozen;
-    bool *is_restless;
 
-    if (!disturbed) {
-        return plan;
+    for (unsigned i = MU_CONVERGE_ROUNDS - CIRCLE_ROUNDS; i < MU_CONVERGE_ROUNDS && plans[i]; i++) {
+        affected_primitives_mark(plans[i], is_restless);
     }
-    is_restless = mu_arena_new(arena, bool, snapshot->config->resources_count + 1);
-    nonconverging_mark(arena, snapshot, plan, is_restless);
     if (!is_cycle(plan, is_restless)) {
         return plan;
     }
     frozen = placement_keep(arena, snapshot, plan);
-    frozen->oscillating = disturbed;
+    frozen->oscillating = mu_converge_find_disrupted(plan);
     return frozen;
 }

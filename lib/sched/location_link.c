@@ -10,8 +10,6 @@
 
 #define NO_LIMIT UINT64_MAX
 
-enum { TRIALS_MAX = 8 }; /* Then a service that still does not fit gets no limit. */
-
 /* One address in a state outweighs thousands in a better one. The lowest bit marks a move. */
 static const uint64_t COSTS[] = {
     [MU_ADDRESS_LINK_UP] = 0,
@@ -49,7 +47,6 @@ struct service {
 
 struct mu_link_limits {
     MU_VEC(struct service) services;
-    unsigned trials;
 };
 
 static bool
@@ -273,14 +270,15 @@ services_collect(const struct mu_sched *sched, struct mu_link_limits *limits)
 }
 
 bool
-mu_location_link_revise(const struct mu_sched *sched, struct mu_link_limits *limits)
+mu_location_link_revise(const struct mu_sched *sched, struct mu_link_limits *limits,
+                        bool may_search)
 {
     bool has_changed = false;
 
     if (!limits) {
         return false;
     }
-    if (limits->trials++ == 0) {
+    if (limits->services.count == 0) {
         services_collect(sched, limits);
         return limits->services.count > 0;
     }
@@ -292,9 +290,7 @@ mu_location_link_revise(const struct mu_sched *sched, struct mu_link_limits *lim
             (tally.addresses < service->unlimited.addresses ||
              tally.roles < service->unlimited.roles || tally.scored < service->unlimited.scored ||
              tally.rivals < service->unlimited.rivals)) {
-            service->limit = limits->trials < TRIALS_MAX
-                                 ? limit_find(sched, service, service->limit + 1)
-                                 : NO_LIMIT;
+            service->limit = may_search ? limit_find(sched, service, service->limit + 1) : NO_LIMIT;
             has_changed = true;
         }
     }

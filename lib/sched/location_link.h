@@ -24,7 +24,9 @@ struct mu_link_limits *mu_location_link_new(struct mu_arena *arena,
 void mu_location_link_apply(struct mu_sched *sched, const struct mu_link_limits *limits);
 
 /* Evaluates a placement that was made with 'limits'. Returns true if it has changed them, and the
- * placement must be repeated from the snapshot. 'limits' can be null. */
-bool mu_location_link_revise(const struct mu_sched *sched, struct mu_link_limits *limits);
+ * placement must be repeated from the snapshot. 'limits' can be null. Without 'may_search', a
+ * service that does not fit loses its limit. */
+bool mu_location_link_revise(const struct mu_sched *sched, struct mu_link_limits *limits,
+                             bool may_search);
 
 #endif /* MU_SCHED_LOCATION_LINK_H */

@@ -2,28 +2,22 @@
 #include "sched/sched.h"
 
 #include "base/panic.h"
-#include "sched/bare.h"
-#include "sched/converge.h"
 #include "sched/plan_limit.h"
 #include "sched/probe_gate.h"
+#include "sched/replan.h"
 #include "sched/start_delay.h"
 #include "sched/suspension.h"
-#include "sched/switchover.h"
 
 static const struct mu_plan *
 stages_run(struct mu_arena *arena, const struct mu_snapshot *snapshot, unsigned flags,
            const struct mu_sched_annotator *annotator)
 {
-    const struct mu_plan *plan = mu_bare_plan(arena, snapshot, flags, annotator);
+    const struct mu_plan *plan = mu_replan_run(arena, snapshot, flags, annotator);
 
     if (flags & (MU_SCHED_BARE | MU_SCHED_STATE)) {
         return plan;
     }
     mu_assert(!(flags & MU_SCHED_OUTLINE));
-    if (flags & MU_SCHED_IDLE) {
-        plan = mu_converge_plan(arena, snapshot, plan);
-    }
-    plan = mu_switchover_plan(arena, snapshot, flags, annotator, plan);
     plan = mu_probe_gate_defer_actions(arena, snapshot, plan);
     return flags & MU_SCHED_AHEAD ? plan
                                   : mu_start_delay_drop_early_monitors(arena, snapshot, plan);

@@ -3,8 +3,8 @@
 
 #include "base/array.h"
 #include "base/text.h"
-#include "sched/bare.h"
 #include "sched/plan_limit.h"
+#include "sched/replan.h"
 
 /* To render more instances can take as much time and memory as the plan. */
 enum { SHOWN_COPIES_MAX = 8192 };
@@ -127,7 +127,7 @@ mu_suspension_make_plan(struct mu_arena *arena, const struct mu_snapshot *snapsh
     const struct mu_snapshot *input =
         omits_resources(arena, snapshot) ? resources_omit(arena, snapshot) : snapshot;
     struct mu_plan *plan =
-        mu_arena_copy(arena, mu_bare_plan(arena, input, MU_SCHED_STATE, annotator), sizeof(*plan));
+        mu_arena_copy(arena, mu_replan_run(arena, input, MU_SCHED_STATE, annotator), sizeof(*plan));
     struct mu_plan_placement *after =
         mu_arena_copy(arena, plan->before, plan->before_count * sizeof(*after));
     const char **warnings = mu_arena_new(arena, const char *, 1);

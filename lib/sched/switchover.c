@@ -8,7 +8,6 @@
 #include "model/override.h"
 #include "model/params.h"
 #include "model/update_mark.h"
-#include "sched/bare.h"
 #include "sched/intent.h"
 
 struct switchover {
@@ -192,13 +191,11 @@ bans_add(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     return banned;
 }
 
-const struct mu_plan *
-mu_switchover_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot, unsigned flags,
-                   const struct mu_sched_annotator *annotator, const struct mu_plan *plan)
+struct mu_switchover_bans
+mu_switchover_find_bans(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                        const struct mu_plan *plan)
 {
-    const struct mu_snapshot *stopping = snapshot; /* With the bans that stop an instance. */
-    const struct mu_snapshot *banned = snapshot;   /* Also with those that only defer a start. */
-    MU_VEC(uint32_t) deferred = {0};
+    struct mu_switchover_bans bans = {.stopping = snapshot, .all = snapshot};
 
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
@@ -211,20 +208,20 @@ mu_switchover_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot, u
         }
         found = switchover_find(arena, snapshot, plan, action);
         if (found.has_demoted) {
-            stopping = bans_add(arena, stopping, &found);
+            bans.stopping = bans_add(arena, bans.stopping, &found);
         } else if (found.has_stopped) {
-            *mu_vec_add(arena, &deferred) = action->primitive;
+            *mu_vec_add(arena, &bans.deferred) = action->primitive;
         } else {
             continue;
         }
-        banned = bans_add(arena, banned, &found);
+        bans.all = bans_add(arena, bans.all, &found);
     }
-    plan = banned == snapshot ? plan : mu_bare_plan(arena, banned, flags, annotator);
-    for (size_t i = 0; i < deferred.count; i++) {
-        /* A constraint makes the promotion depend on the start. */
-        if (!is_planned(plan, MU_TASK_PROMOTE, deferred.items[i], MU_PLAN_NONE)) {
-            return mu_bare_plan(arena, stopping, flags, annotator);
-        }
-    }
-    return plan;
+    return bans;
+}
+
+bool
+mu_switchover_keeps_promotions(const struct mu_switchover_bans *bans, const struct mu_plan *plan)
+{
+    return MU_ALL(primitive, bans->deferred.items, bans->deferred.count,
+                  is_planned(plan, MU_TASK_PROMOTE, *primitive, MU_PLAN_NONE));
 }
