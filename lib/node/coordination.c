@@ -6,6 +6,7 @@
 
 #include "base/array.h"
 #include "base/panic.h"
+#include "model/failure_mark.h"
 #include "node/core_private.h"
 #include "replica/fence.h"
 #include "replica/remotes.h"
@@ -16,6 +17,8 @@ static const int64_t TICK_MS = 1000;
 static const int64_t TICK_MS_MIN = 20;
 static const uint32_t TIMED_OPS_MAX = 64;
 static const int64_t HOLD_MS_MAX = 30000;
+/* A plan that takes longer is replaced if a recovery waits for its end. */
+static const int64_t SLOW_PLAN_MS = 250;
 static const int64_t CHECK_MS = 5000;
 static const int64_t DECIDE_LOST_MS = 2000;
 /* A large plan that is sent again while it is under way only fills the queues. */
@@ -274,6 +277,48 @@ is_probing_remotes(const struct mu_core *core)
     }
     return MU_ANY(op, state->pending_ops, state->pending_ops_count,
                   op->sequence != 0 && op->task == MU_TASK_MONITOR);
+}
+
+/* Returns whether only the next plan can continue the recovery that 'action' is part of. */
+static bool
+needs_next_plan(const struct mu_state *state, const struct mu_state_action *action)
+{
+    const struct mu_state_history failure = {
+        .node_id = action->node_id, .op.resource = action->op.resource, .slot = MU_SLOT_FAILURE};
+    const bool is_clearing =
+        action->task == MU_TASK_CLEAR_FAILCOUNT || action->task == MU_TASK_DELETE;
+    uint32_t primitive;
+
+    if (!is_clearing && !(action->task == MU_TASK_STOP && mu_state_find_history(state, &failure))) {
+        return false;
+    }
+    primitive = mu_state_find_primitive(state->config, action->op.resource);
+    return primitive != MU_CONFIG_NONE &&
+           (is_clearing || mu_failure_backoff_ms(state->config, primitive, state->wall_ms) > 0);
+}
+
+static bool
+has_unfinished_action(const struct mu_state *state, const char *resource)
+{
+    return MU_ANY(action, state->actions, state->actions_count,
+                  action->run != MU_RUN_DONE && strcmp(action->op.resource, resource) == 0);
+}
+
+/* The next plan normally follows the last action, which might be a slow start of an unrelated
+ * resource. This runs once for each TICK, so that a large plan is not searched after each result. */
+static void
+next_plan_consider(struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+
+    if (is_coordinator(core) && state->config && core->coordination.decide_sequence == 0 &&
+        !core->coordination.is_suspended &&
+        core->now.ms - core->coordination.decide_sent.ms >= SLOW_PLAN_MS &&
+        MU_ANY(action, state->actions, state->actions_count,
+               action->run == MU_RUN_DONE && needs_next_plan(state, action) &&
+                   !has_unfinished_action(state, action->op.resource))) {
+        core->coordination.plan_next_change = core->now;
+    }
 }
 
 static bool
@@ -619,6 +664,7 @@ mu_coordination_tick(struct mu_core *core, const struct mu_body_tick *body)
                              "coordinator's");
         return;
     }
+    next_plan_consider(core);
     if (state->time_ms - core->coordination.check_time_ms >= CHECK_MS ||
         core->coordination.check_position == 0) {
         core->coordination.check_time_ms = state->time_ms;
