@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/replan.h"
 
+#include "sched/ban_expiry.h"
 #include "sched/bare.h"
 #include "sched/converge.h"
 #include "sched/inject_plan.h"
@@ -37,6 +38,17 @@ placement_find(const struct request *request, const struct mu_snapshot *snapshot
         unlimited = unlimited ? unlimited : sched;
     }
     return unlimited;
+}
+
+static void
+bans_expire(struct mu_sched *sched)
+{
+    const struct request forecast = {.arena = sched->arena};
+    const struct mu_ban_expiry expiry = mu_ban_expiry_find(sched);
+
+    if (expiry.trial) {
+        mu_ban_expiry_apply(sched, &expiry, placement_find(&forecast, expiry.trial));
+    }
 }
 
 static const struct mu_plan *
@@ -79,6 +91,9 @@ mu_replan_run(struct mu_arena *arena, const struct mu_snapshot *snapshot, unsign
 
     if (flags & (MU_SCHED_BARE | MU_SCHED_STATE)) {
         return mu_bare_plan(sched);
+    }
+    if (!(flags & MU_SCHED_AHEAD)) {
+        bans_expire(sched);
     }
     plan = mu_bare_plan(sched);
     if ((flags & MU_SCHED_IDLE) && mu_converge_find_disrupted(plan)) {

@@ -5,6 +5,7 @@
 #include "model/address_link.h"
 #include "model/failcount.h"
 #include "model/failure_mark.h"
+#include "model/health_check.h"
 #include "model/lookup.h"
 #include "sched/action.h"
 #include "sched/bundle.h"
@@ -17,7 +18,11 @@
 #include "sched/score.h"
 #include "sched/stale.h"
 
-enum { CLOCK_SLACK_MS = 60000 };
+enum {
+    CLOCK_SLACK_MS = 60000,
+    CHEAP_RETRIES = 30, /* So many share one delay, which stays a small part of the outage. */
+    START_BURST = 5,    /* Restarts within one back-off, like systemd's default StartLimitBurst. */
+};
 
 struct part {
     struct mu_sched_resource *resource;
@@ -293,6 +298,37 @@ needs_cleanup(struct mu_sched *sched, const struct mu_sched_resource *part, uint
                         mu_failure_choose_recovery(sched, part, node, failure) > MU_ANSWER_BAN));
 }
 
+/* Returns whether a retry on 'node' can disturb more than the addresses of the service. */
+static bool
+is_disruptive(const struct service *service, uint32_t node)
+{
+    return service->top->parent || service->top->traits->is_promotable ||
+           (service->top->kind == MU_RESOURCE_GROUP &&
+            MU_ANY(one, service->parts.items, service->parts.count,
+                   one->resource->assigned != MU_STATE_NONE && one->resource->assigned != node &&
+                       mu_address_link_classify(service->sched->config, one->resource->config) !=
+                           MU_ADDRESS_FOLLOWING));
+}
+
+/* One machine would restart a service that has crashed, and start it as soon as its configuration
+ * is repaired. Only an attempt shows the repair, so attempts that fail quickly stay frequent. */
+static int64_t
+delay_choose_ms(const struct mu_status_op *failure, const struct mu_failure_mark *mark,
+                int64_t backoff_ms)
+{
+    const bool is_crash = failure->key.interval_ms > 0 && failure->rc == MU_RC_NOT_RUNNING;
+    const bool is_refusal = (failure->task == MU_OP_TASK_START || is_hard(failure)) &&
+                            failure->rc != MU_RC_HEALTH_CHECK &&
+                            failure->status != MU_OP_STATUS_TIMEOUT;
+
+    if (is_crash && mark->started_ms > 0 &&
+        mark->last_ms - mark->started_ms > backoff_ms / START_BURST) {
+        return 0;
+    }
+    return mu_failure_delay_ms(backoff_ms, is_crash || is_refusal ? mark->retries / CHEAP_RETRIES
+                                                                  : mark->retries);
+}
+
 static struct ban
 ban_find(const struct service *service, struct mu_sched_resource *part, uint32_t node)
 {
@@ -323,9 +359,13 @@ ban_find(const struct service *service, struct mu_sched_resource *part, uint32_t
     last_ms = failure && failure->last_change_ms > last_ms ? failure->last_change_ms : last_ms;
     /* A fail count without a time was set by hand. */
     if (last_ms > 0 || part->launched.count > 0) {
-        ban.due_ms = mu_instant_after((struct mu_instant){last_ms},
-                                      mu_failure_delay_ms(backoff_ms, mark.retries))
-                         .ms;
+        const int64_t delay_ms = failure && !is_disruptive(service, node)
+                                     ? delay_choose_ms(failure, &mark, backoff_ms)
+                                     : mu_failure_delay_ms(backoff_ms, mark.retries);
+
+        ban.due_ms = mu_instant_after((struct mu_instant){last_ms}, delay_ms).ms;
+        /* The clock of the node that has reported the failure can be ahead. */
+        ban.due_ms = delay_ms == 0 && ban.due_ms > sched->now_ms ? sched->now_ms : ban.due_ms;
     }
     return ban;
 }
@@ -357,6 +397,17 @@ bans_merge(const struct service *service, uint32_t node)
         all.due_ms = 0;
     }
     return all;
+}
+
+const struct mu_status_op *
+mu_retry_find_ban(struct mu_sched *sched, struct mu_sched_resource *part, uint32_t node)
+{
+    const struct service service = {.sched = sched, .top = mu_state_top(part)};
+    const struct ban ban = ban_find(&service, part, node);
+
+    return ban.due_ms > 0 && ban.due_ms != INT64_MAX && location_score(part, node) >= 0
+               ? failure_find(sched, part, node)
+               : NULL;
 }
 
 static void

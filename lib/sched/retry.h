@@ -15,4 +15,9 @@
 /* Call it after the placement. */
 void mu_retry_run(struct mu_sched *sched);
 
+/* Returns the failure that bans 'part' from 'node', or null. A ban does not count if it needs a
+ * cleanup, or if a location constraint excludes the node anyway. */
+const struct mu_status_op *mu_retry_find_ban(struct mu_sched *sched, struct mu_sched_resource *part,
+                                             uint32_t node);
+
 #endif /* MU_SCHED_RETRY_H */

@@ -8,8 +8,8 @@
  * order in which resources, nodes and constraints are listed (except where the documented
  * semantics make that order count). It reads no clock and uses no earlier plan.
  *
- * The bare plan (bare.h) is what Pacemaker would compute. Four stages then adjust it, in
- * this order: converge.h, switchover.h, probe_gate.h and start_delay.h. No caller applies them.
+ * The bare plan (bare.h) is what Pacemaker would compute. Three stages then adjust it, in
+ * this order: replan.h, probe_gate.h and start_delay.h. No caller applies them.
  *
  * Operations in flight are part of the snapshot. They appear in the plan with 'in_flight'
  * set; only what depends on their result waits for them. */
