@@ -73,6 +73,17 @@ class CrashLoop(LabTest):
         self.await_start("node1")
         self.await_health("degraded", 0)
 
+    def test_healthy_after_the_repair_of_a_start(self):
+        self.lab.install_agent("Late", PEERS.replace(
+            "start|demote)", "start) test -e /run/repaired &&").replace("/peer", "/late"))
+        self.good("configure", "load", "update", "-", text="""
+            primitive late ocf:lab:Late op monitor interval=500ms meta failure-backoff=500ms hold-time=1s
+            location late-only late rule -inf: #uname ne node1""")
+        self.lab.wait(lambda: "crash-loop" in str(self.status()["problems"]), "three starts have failed")
+        self.lab.run("node1", "touch", "/run/repaired")
+        self.lab.wait(lambda: self.status()["health"] == "healthy" and self.lab.both("/run/late"),
+                      "late has recovered")
+
     def test_a_loop_without_a_threshold_is_not_healthy(self):
         self.meta("migration-threshold", "INFINITY")
         self.meta("hold-time", "0")
