@@ -38,6 +38,14 @@ has_failure(const struct mu_status_resource *history)
                   op->is_failure || op->rc == MU_RC_NOT_INSTALLED);
 }
 
+static bool
+may_have_ban(const struct mu_sched_node *node)
+{
+    return mu_node_state_is_available(node) &&
+           MU_ANY(history, node->status->resources, node->status->resources_count,
+                  has_failure(history));
+}
+
 static void
 ban_consider(struct mu_sched *sched, struct mu_ban_expiry *expiry,
              struct mu_sched_resource *resource, uint32_t node)
@@ -77,6 +85,15 @@ is_failcount_of(const struct mu_pair *attribute, const char *resource)
            mu_failcount_matches_op(&key, &(struct mu_op){resource, NULL, -1});
 }
 
+/* 'attributes' and 'histories' are those of 'node', and are writable. */
+static void
+records_remove(struct mu_status_node *node, struct mu_pair *attributes,
+               struct mu_status_resource *histories, const char *resource)
+{
+    MU_KEEP_IF(one, attributes, node->attributes_count, !is_failcount_of(one, resource));
+    MU_KEEP_IF(one, histories, node->resources_count, !mu_text_equal(one->id, resource));
+}
+
 /* The bans are sorted by node. */
 static const struct mu_snapshot *
 trial_make(const struct mu_sched *sched, const struct mu_ban_expiry *expiry)
@@ -101,10 +118,7 @@ trial_make(const struct mu_sched *sched, const struct mu_ban_expiry *expiry)
             node->attributes = attributes;
             node->resources = histories;
         }
-        MU_KEEP_IF(one, attributes, node->attributes_count,
-                   !is_failcount_of(one, ban->resource->name));
-        MU_KEEP_IF(one, histories, node->resources_count,
-                   !mu_text_equal(one->id, ban->resource->name));
+        records_remove(node, attributes, histories, ban->resource->name);
     }
     trial->status = status;
     return trial;
@@ -116,10 +130,7 @@ mu_ban_expiry_find(struct mu_sched *sched)
     struct mu_ban_expiry expiry = {0};
 
     for (uint32_t node = 0; sched->is_quorate && node < sched->nodes_count; node++) {
-        const struct mu_status_node *status = sched->nodes[node].status;
-
-        if (!mu_node_state_is_available(&sched->nodes[node]) ||
-            !MU_ANY(history, status->resources, status->resources_count, has_failure(history))) {
+        if (!may_have_ban(&sched->nodes[node])) {
             continue;
         }
         for (size_t i = 0; i < sched->resources.count; i++) {
