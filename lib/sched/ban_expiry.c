@@ -7,6 +7,7 @@
 #include "sched/action.h"
 #include "sched/change.h"
 #include "sched/explain.h"
+#include "sched/history.h"
 #include "sched/node_state.h"
 #include "sched/retry.h"
 #include "sched/stale.h"
@@ -46,6 +47,19 @@ may_have_ban(const struct mu_sched_node *node)
                   has_failure(history));
 }
 
+/* While its health check fails, a service would try every node that becomes available. */
+static bool /* NOLINTNEXTLINE(misc-no-recursion): resources nest three deep. */
+is_degraded(const struct mu_sched_resource *resource, const struct mu_status_node *host)
+{
+    const struct mu_status_resource *history =
+        resource->kind == MU_RESOURCE_PRIMITIVE ? mu_history_find(host, resource->name) : NULL;
+
+    return history ? MU_ANY(op, history->ops, history->ops_count,
+                            op->key.interval_ms > 0 && op->rc == MU_RC_DEGRADED)
+                   : MU_ANY(child, resource->children, resource->children_count,
+                            is_degraded(*child, host));
+}
+
 static void
 ban_consider(struct mu_sched *sched, struct mu_ban_expiry *expiry,
              struct mu_sched_resource *resource, uint32_t node)
@@ -55,7 +69,7 @@ ban_consider(struct mu_sched *sched, struct mu_ban_expiry *expiry,
     struct mu_instant due;
     bool is_probe;
 
-    if (!failure) {
+    if (!failure || is_degraded(mu_state_top(resource), sched->nodes[resource->assigned].status)) {
         return;
     }
     is_probe = failure->task == MU_OP_TASK_MONITOR && failure->key.interval_ms == 0;
