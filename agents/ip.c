@@ -15,7 +15,6 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <syslog.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "agents/exit_reason.h"
@@ -515,7 +514,7 @@ restore_admit(const struct agent *agent, uint32_t link)
     if (stat(path, &mark) < 0) {
         return true; /* The interface was created anew. */
     }
-    count = time(NULL) - mark.st_mtime <= RESTORE_PAUSE_S ? mark.st_size : 0;
+    count = mu_clock_wall_ms() / 1000 - mark.st_mtime <= RESTORE_PAUSE_S ? mark.st_size : 0;
     return count < RESTORES_MAX && truncate(path, count + 1) == 0 &&
            utimensat(AT_FDCWD, path, NULL, 0) == 0;
 }
