@@ -9,6 +9,7 @@
 #include "daemon/drill/inventory.h"
 #include "daemon/exec/agent_unit.h"
 #include "doc/doc.h"
+#include "model/ip_params.h"
 #include "model/names.h"
 #include "model/secret.h"
 #include "sys/agent.h"
@@ -208,7 +209,7 @@ ocf_add(struct mu_inventory *inventory, const struct mu_agent_context *context,
     if (mu_text_equal(request->type, "nginx") && !mu_agent_get_param(request, "configfile")) {
         mu_inventory_add_path(inventory, "/etc/nginx/nginx.conf", MU_DRILL_NEED_POSSIBLE);
     }
-    if (mu_names_is_among(request->type, "ip IPaddr IPaddr2") &&
+    if (mu_ip_params_is_address_type(request->type) && json_object_get(params, "ip") &&
         !*mu_drill_get_text(params, "network_namespace")) {
         mu_inventory_add_address(inventory, mu_drill_get_text(params, "ip"),
                                  mu_drill_get_text(params, "nic"));

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "daemon/drill/inventory.h"
+#include "model/ip_params.h"
 #include "model/names.h"
 #include "sys/nss.h"
 
@@ -221,9 +222,10 @@ mu_inventory_add_processes(struct mu_inventory *inventory)
         }
     }
     if (main_count == 0 &&
+        !mu_ip_params_is_address_type(mu_drill_get_text(inventory->task, "type")) &&
         !mu_names_is_among(mu_drill_get_text(inventory->task, "type"),
-                           "Dummy Stateful Filesystem IPaddr IPaddr2 IPv6addr IPsrcaddr Route LVM "
-                           "LVM-activate drbd exportfs symlink portblock ping ip diskfree")) {
+                           "Dummy Stateful Filesystem IPsrcaddr Route LVM "
+                           "LVM-activate drbd exportfs symlink portblock ping diskfree")) {
         mu_inventory_add_skipped(inventory, "port", "",
                                  "no PID file identifies the active process");
     }

@@ -6,6 +6,7 @@
 #include "drill/json.h"
 #include "explain/annotate.h"
 #include "model/config_bundle.h"
+#include "model/ip_params.h"
 #include "model/names.h"
 #include "model/params.h"
 
@@ -321,7 +322,7 @@ provides_dependency(const struct mu_config_resource *first, const struct mu_conf
     }
     return mu_names_is_among(first->type, suppliers) ||
            (mu_text_equal(then->type, "Route") &&
-            mu_names_is_among(first->type, "ip IPaddr IPaddr2 IPv6addr Route"));
+            (mu_ip_params_is_address_type(first->type) || mu_text_equal(first->type, "Route")));
 }
 
 static const char *
@@ -373,7 +374,7 @@ mu_drill_node_context_make(const struct mu_drill_scope *scope, uint32_t resource
         if (value && *value) {
             *mu_vec_add(arena, &site.mounts) = value;
         }
-        if (mu_names_is_among(other->type, "ip IPaddr IPaddr2 IPv6addr")) {
+        if (mu_ip_params_is_address_type(other->type)) {
             value = mu_params_lookup_param(&context, "ip");
             value = value ? value : mu_params_lookup_param(&context, "ipv6addr");
             if (value && *value) {

@@ -3,7 +3,7 @@
 
 #include "base/array.h"
 #include "base/text.h"
-#include "model/names.h"
+#include "model/ip_params.h"
 
 static const struct {
     const char *name;
@@ -43,7 +43,7 @@ mu_address_link_classify(const struct mu_config *config, uint32_t resource)
         return MU_ADDRESS_FOLLOWING;
     }
     return one->type[0] == 'I' && mu_text_equal(one->provider, "heartbeat") &&
-                   mu_names_is_among(one->type, "IPaddr2 IPaddr IPv6addr")
+                   mu_ip_params_is_address_type(one->type)
                ? MU_ADDRESS_REPORTED
                : MU_ADDRESS_NONE;
 }

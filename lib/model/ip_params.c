@@ -3,6 +3,7 @@
 
 #include "base/array.h"
 #include "base/text.h"
+#include "model/names.h"
 
 enum { NAME_LENGTH_MAX = 15, COUNT_MAX = 100, INTERVAL_MAX_MS = 10000 };
 
@@ -236,4 +237,10 @@ bool
 mu_ip_params_is_agent(const char *provider, const char *type)
 {
     return mu_text_equal_or_null(provider, "muster") && mu_text_equal_or_null(type, "ip");
+}
+
+bool
+mu_ip_params_is_address_type(const char *type)
+{
+    return mu_names_is_among(type, "ip IPaddr IPaddr2 IPv6addr");
 }

@@ -49,4 +49,7 @@ bool mu_ip_params_check_host(const struct mu_ip *ip, unsigned prefix, struct mu_
 /* Both arguments may be null. */
 bool mu_ip_params_is_agent(const char *provider, const char *type);
 
+/* Returns whether 'type' is an OCF agent, of any provider, that manages an IP address. */
+bool mu_ip_params_is_address_type(const char *type);
+
 #endif /* MU_MODEL_IP_PARAMS_H */

@@ -4,13 +4,14 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "model/ip_params.h"
 #include "model/names.h"
 
-/* OCF agents that configure the kernel, or only keep a state. */
+/* OCF agents that configure the kernel, or only keep a state, besides those for addresses. */
 static const char PROCESSLESS[] =
-    "IPaddr IPaddr2 IPsrcaddr IPv6addr Route SendArp portblock iface-vlan iface-bridge "
+    "IPsrcaddr Route SendArp portblock iface-vlan iface-bridge "
     "Filesystem LVM LVM-activate Raid1 mdraid crypt ZFS drbd exportfs symlink "
-    "Dummy Stateful Delay MailTo attribute ping ethmonitor ip diskfree";
+    "Dummy Stateful Delay MailTo attribute ping ethmonitor diskfree";
 
 /* OCF agents whose service does not keep its environment. */
 static const struct {
@@ -37,7 +38,8 @@ mu_process_signs_find(const char *type)
                                              .parameter = SERVICES[i].parameter};
         }
     }
-    return (struct mu_process_signs){.is_processless = mu_names_is_among(type, PROCESSLESS)};
+    return (struct mu_process_signs){.is_processless = mu_ip_params_is_address_type(type) ||
+                                                       mu_names_is_among(type, PROCESSLESS)};
 }
 
 const char *

@@ -57,8 +57,7 @@ mu_finding_look(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
         if (resource->kind == MU_RESOURCE_PRIMITIVE && resource->type &&
             resource->agent_class == MU_AGENT_OCF &&
-            (strncmp(resource->type, "IPaddr", strlen("IPaddr")) == 0 ||
-             mu_ip_params_is_agent(resource->provider, resource->type))) {
+            mu_ip_params_is_address_type(resource->type)) {
             addresses[i] = param_of(params_of(arena, snapshot, i), "ip");
         }
     }

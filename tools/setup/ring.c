@@ -8,6 +8,7 @@
 #include "base/array.h"
 #include "base/ip.h"
 #include "doc/doc_query.h"
+#include "model/ip_params.h"
 #include "sys/clock.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/field.h"
@@ -135,7 +136,7 @@ service_address_refuse(const struct mu_tool *tool, const struct mu_doc *cib, con
         const struct mu_doc_element *user = address_user_find(pair, address);
 
         if (user && mu_tool_is_one_of(mu_doc_get(pair, "name"), "ip ipv6addr") &&
-            mu_tool_is_one_of(mu_doc_get_or(user, "type", "-"), "ip IPaddr IPaddr2 IPv6addr")) {
+            mu_ip_params_is_address_type(mu_doc_get_or(user, "type", "-"))) {
             return mu_tool_fail(
                 tool,
                 "address %s belongs to resource \"%s\", which can move; use a permanent address of the node",

@@ -9,6 +9,7 @@
 #include "crm/edit.h"
 #include "model/advice.h"
 #include "model/cib_request.h"
+#include "model/ip_params.h"
 #include "model/names.h"
 #include "model/params.h"
 #include "model/unit_conflict.h"
@@ -199,8 +200,8 @@ claim_find(const struct mu_protect *protect, uint32_t index)
     if (takeover->unit && manages_unit(protect, one)) {
         return takeover->unit;
     }
-    if (!takeover->address || (one->agent_class != MU_AGENT_FENCE &&
-                               !mu_names_is_among(one->type, "ip IPaddr IPaddr2 IPv6addr"))) {
+    if (!takeover->address ||
+        (one->agent_class != MU_AGENT_FENCE && !mu_ip_params_is_address_type(one->type))) {
         return NULL;
     }
     mu_params_resolve(takeover->arena, &context, "start", 0, &params);
