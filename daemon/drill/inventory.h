@@ -119,6 +119,9 @@ struct mu_agent_host mu_inventory_read_host(const json_t *task);
 void mu_inventory_add_agent(struct mu_inventory *inventory);
 void mu_inventory_add_script_paths(struct mu_inventory *inventory, const char *path);
 void mu_inventory_add_unit(struct mu_inventory *inventory);
+/* Returns the properties of a unit as a new object, or null if systemd does not respond. A repeated
+ * property has one line for each value. Values can be secret, and need not be UTF-8. */
+json_t *mu_inventory_read_unit(struct mu_inventory *inventory, const char *name);
 
 /* protect.c, which is no part of a drill and does change the node */
 

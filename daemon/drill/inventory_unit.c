@@ -10,28 +10,50 @@
 #include "model/names.h"
 #include "model/unit_name.h"
 
-/* Adds a unit. Returns its properties, each after a newline, or null unless it is loaded. */
-static char *
-unit_load(struct mu_inventory *inventory, const char *name)
+json_t *
+mu_inventory_read_unit(struct mu_inventory *inventory, const char *name)
 {
-    json_t *subject = mu_inventory_add_subject(inventory, "unit", name, MU_DRILL_NEED_REQUIRED);
     const char *const argv[] = {"systemctl", "show", "--", name, NULL};
+    json_t *properties;
     char *text;
 
     if (mu_inventory_run_program(inventory, (struct mu_spawn){.argv = argv}, &text) != 0) {
+        return NULL;
+    }
+    properties = json_object();
+    for (char *value; (value = strsep(&text, "\n"));) {
+        const char *key = strsep(&value, "=");
+        const char *earlier = mu_field_text(properties, key);
+
+        if (value && earlier) {
+            value = mu_text_make(inventory->arena, "%s\n%s", earlier, value);
+        }
+        mu_field_set(properties, key, json_string_nocheck(value));
+    }
+    return properties;
+}
+
+/* Adds a unit. Returns its properties as a new reference, or null unless it is loaded. */
+static json_t *
+unit_load(struct mu_inventory *inventory, const char *name)
+{
+    json_t *subject = mu_inventory_add_subject(inventory, "unit", name, MU_DRILL_NEED_REQUIRED);
+    json_auto_t *properties = mu_inventory_read_unit(inventory, name);
+    const char *state = mu_drill_get_text(properties, "LoadState");
+
+    if (!properties) {
         mu_drill_set_text(subject, "fault", "systemd does not respond");
         return NULL;
     }
-    text = mu_text_make(inventory->arena, "\n%s", text);
     mu_field_set(subject, "exists", json_true());
-    if (strstr(text, "\nLoadState=loaded\n")) {
-        return text;
+    if (mu_text_equal(state, "loaded")) {
+        return json_incref(properties);
     }
-    if (strstr(text, "\nLoadState=not-found\n")) {
+    if (mu_text_equal(state, "not-found")) {
         mu_drill_set_text(subject, "fault", "not found");
     } else {
         mu_drill_set_text(subject, "fault",
-                          strstr(text, "\nLoadState=masked\n") ? "is masked" : "cannot be loaded");
+                          mu_text_equal(state, "masked") ? "is masked" : "cannot be loaded");
     }
     return NULL;
 }
@@ -70,33 +92,23 @@ command_add(struct mu_inventory *inventory, char *value, bool is_main)
 
 /* Returns whether systemd creates 'path' for the unit. */
 static bool
-is_created_by_systemd(const char *properties, const char *path)
+is_created_by_systemd(const json_t *properties, const char *path)
 {
     return strncmp(path, "/run/", strlen("/run/")) == 0 ||
-           (strstr(properties, "\nStateDirectory=") &&
+           (mu_field_text(properties, "StateDirectory") &&
             strncmp(path, "/var/lib/", strlen("/var/lib/")) == 0);
-}
-
-/* Returns a copy of the value of a property; empty if it is not set. */
-static char *
-property_get(struct mu_inventory *inventory, const char *properties, const char *name)
-{
-    const char *line = strstr(properties, mu_text_make(inventory->arena, "\n%s=", name));
-    const char *value = line ? line + strlen(name) + 2 : "";
-
-    return mu_arena_strndup(inventory->arena, value, strcspn(value, "\n"));
 }
 
 /* systemd creates these directories if they are missing. */
 static void
-directories_add(struct mu_inventory *inventory, const char *properties)
+directories_add(struct mu_inventory *inventory, const json_t *properties)
 {
     static const char *const kinds[][2] = {{"StateDirectory", "/var/lib"},
                                            {"CacheDirectory", "/var/cache"},
                                            {"LogsDirectory", "/var/log"}};
 
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
-        char *names = property_get(inventory, properties, kinds[i][0]);
+        char *names = mu_arena_strdup(inventory->arena, mu_drill_get_text(properties, kinds[i][0]));
 
         for (const char *name; (name = strsep(&names, " ")) && *name;) {
             const char *path = mu_text_make(inventory->arena, "%s/%s", kinds[i][1], name);
@@ -129,19 +141,20 @@ conditions_add(struct mu_inventory *inventory, const char *unit_file)
 
 /* Returns why the loaded unit might not behave as the cluster expects, or null. */
 static const char *
-unit_warning_find(const struct mu_inventory *inventory, const char *properties)
+unit_warning_find(const struct mu_inventory *inventory, const json_t *properties)
 {
-    if (strstr(properties, "\nActiveState=active\n") &&
+    if (mu_drill_field_equals(properties, "ActiveState", "active") &&
         !mu_field_is_true(inventory->task, "active")) {
         return "is already running outside the cluster; stop and disable it";
     }
-    return strstr(properties, "\nNeedDaemonReload=yes\n")
+    return mu_drill_field_equals(properties, "NeedDaemonReload", "yes")
                ? "has changed on disk; run \"systemctl daemon-reload\""
                : NULL;
 }
 
 static void
-property_add(struct mu_inventory *inventory, const char *properties, const char *name, char *value)
+property_add(struct mu_inventory *inventory, const json_t *properties, const char *name,
+             char *value)
 {
     if (mu_names_is_among(name, "ExecStart ExecStartPre ExecStartPost ExecCondition ExecStop")) {
         command_add(inventory, value, mu_text_equal(name, "ExecStart"));
@@ -189,7 +202,7 @@ property_add(struct mu_inventory *inventory, const char *properties, const char 
     } else if (mu_names_is_among(name, "Requires BindsTo")) {
         for (const char *unit; (unit = strsep(&value, " "));) {
             if (*unit != '"' && (strstr(unit, ".service") || strstr(unit, ".socket"))) {
-                (void)unit_load(inventory, unit);
+                json_decref(unit_load(inventory, unit));
             }
         }
     } else if (mu_text_equal(name, "MainPID") && !mu_text_equal(value, "0")) {
@@ -203,8 +216,9 @@ mu_inventory_add_unit(struct mu_inventory *inventory)
     const char *type = mu_drill_get_text(inventory->task, "type");
     char name[2 * MU_NAME_SIZE_MAX];
     const char *unit = mu_unit_name_make(type, name, sizeof(name)) == 0 ? name : type;
-    const char *properties = unit_load(inventory, unit);
-    char *rest;
+    json_auto_t *properties = unit_load(inventory, unit);
+    const char *property;
+    json_t *values;
 
     if (!properties) {
         return;
@@ -212,17 +226,18 @@ mu_inventory_add_unit(struct mu_inventory *inventory)
     mu_drill_set_text(
         json_object_get(inventory->subjects, mu_text_make(inventory->arena, "unit %s", unit)),
         "risk", unit_warning_find(inventory, properties));
-    if (strstr(properties, "\nRootDirectory=/") || strstr(properties, "\nRootImage=/")) {
+    if (*mu_drill_get_text(properties, "RootDirectory") == '/' ||
+        *mu_drill_get_text(properties, "RootImage") == '/') {
         mu_inventory_add_skipped(inventory, "program", "", "the unit has its own root directory");
         return;
     }
-    inventory->has_dynamic_user = strstr(properties, "\nDynamicUser=yes") != NULL;
+    inventory->has_dynamic_user = mu_drill_field_equals(properties, "DynamicUser", "yes");
     directories_add(inventory, properties);
-    rest = mu_arena_strdup(inventory->arena, properties);
-    for (char *value; (value = strsep(&rest, "\n"));) {
-        const char *property = strsep(&value, "=");
+    json_object_foreach(properties, property, values)
+    {
+        char *rest = mu_arena_strdup(inventory->arena, json_string_value(values));
 
-        if (value && *value) {
+        for (char *value; (value = strsep(&rest, "\n")) && *value;) {
             property_add(inventory, properties, property, value);
         }
     }

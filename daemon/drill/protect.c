@@ -91,30 +91,29 @@ unit_has_state(struct step *step, const char *verb, const char *unit, const char
            mu_text_equal(line, state);
 }
 
-/* Returns a new object, or null after a failure. */
+/* Returns the properties that the command needs as a new object, or null after a failure. */
 static json_t *
 properties_read(struct step *step)
 {
-    static const char names[] =
-        "--property=Id,LoadState,ActiveState,Transient,Type,RemainAfterExit,"
-        "KillMode,SendSIGKILL,TimeoutStartUSec,TimeoutStopUSec,TriggeredBy,"
-        "RequiredBy,WantedBy,BoundBy,UpheldBy,ConsistsOf,Before,SubState,NRestarts,FragmentPath";
-    const char *const argv[] = {"systemctl", "show", names, "--", step->unit, NULL};
+    char *names = mu_arena_strdup(
+        step->arena,
+        "Id LoadState ActiveState SubState Transient Type RemainAfterExit KillMode SendSIGKILL "
+        "TimeoutStartUSec TimeoutStopUSec TriggeredBy Triggers RequiredBy WantedBy BoundBy "
+        "UpheldBy ConsistsOf Before After NRestarts FragmentPath");
+    json_auto_t *all = NULL;
     json_t *properties;
-    char *text;
 
     if (!mu_agent_unit_is_systemd_here()) {
         return json_pack("{s:s}", "LoadState", "not-found");
     }
-    if (mu_inventory_run_program(step->inventory, (struct mu_spawn){.argv = argv}, &text) != 0) {
+    all = mu_inventory_read_unit(step->inventory, step->unit);
+    if (!all) {
         step_fail(step, NULL, "systemd does not respond");
         return NULL;
     }
     properties = json_object();
-    for (char *value; (value = strsep(&text, "\n"));) {
-        const char *name = strsep(&value, "=");
-
-        mu_drill_set_text(properties, name, value);
+    for (const char *name; (name = strsep(&names, " "));) {
+        mu_drill_set_text(properties, name, mu_drill_get_text(all, name));
     }
     return properties;
 }
@@ -162,22 +161,23 @@ is_enablement(struct step *step, const char *user)
             mu_names_is_among(user, "multi-user.target graphical.target"));
 }
 
-/* Returns a unit that would start the unit even if it is disabled, or null. */
+/* Returns the units that would start the unit even if it is disabled, or null. */
 static const char *
-starter_find(struct step *step, const json_t *facts)
+starters_find(struct step *step, const json_t *facts)
 {
     static const char *const names[] = {"RequiredBy", "BoundBy", "UpheldBy", "WantedBy"};
+    const char *found = NULL;
 
     for (size_t i = 0; i < MU_COUNT(names); i++) {
         char *users = mu_arena_strdup(step->arena, mu_drill_get_text(facts, names[i]));
 
         for (const char *one; (one = strsep(&users, " ")) && *one;) {
             if (!mu_field_is_true(facts, "enabled") || !is_enablement(step, one)) {
-                return one;
+                found = found ? mu_text_make(step->arena, "%s %s", found, one) : one;
             }
         }
     }
-    return NULL;
+    return found;
 }
 
 static void
@@ -193,7 +193,7 @@ unit_inspect(struct step *step)
     /* Unlike UnitFileState, this also covers init scripts. */
     mu_field_set(facts, "enabled",
                  json_boolean(unit_has_state(step, "is-enabled", step->unit, "enabled")));
-    mu_drill_set_text(facts, "starter", starter_find(step, facts));
+    mu_drill_set_text(facts, "starter", starters_find(step, facts));
     mu_field_set(facts, "start_ms",
                  timeout_parse(step->arena, mu_drill_get_text(facts, "TimeoutStartUSec")));
     mu_field_set(facts, "stop_ms",
