@@ -169,7 +169,7 @@ class Modules(LabTest):
 
     def test_modules(self):
         web = {"content": WEB, "secrets": ["HIDDEN\\1"]}
-        address = {"name": "vip", "ip": "10.77.0.150", "check": "/bin/true --password HIDDEN3"}
+        address = {"name": "vip", "ip": "10.77.0.150", "nodes": ["all"], "check": "/bin/true --password HIDDEN3"}
         self.good("configure", "property", "stonith-enabled=false")
         self.play(
             changes("protect", CHECK, "+ group vip", **address),

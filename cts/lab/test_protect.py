@@ -20,7 +20,11 @@ FILES = {
     "opt/linked.service": SLEEPS + "Restart=always\nTimeoutStopSec=1.5\n",
     "etc/systemd/system/endless.service": SLEEPS + "TimeoutStopSec=infinity\n",
     "etc/systemd/system/lazy.service": SLEEPS,
-    "etc/systemd/system/lazy.socket": "[Socket]\nListenStream=7777\n",
+    "etc/systemd/system/lazy.socket": "[Socket]\nListenStream=7777\n[Install]\nWantedBy=sockets.target\n",
+    "etc/systemd/system/front.service": SLEEPS + "[Unit]\nRequires=lazy.service\nAfter=lazy.service\n",
+    "etc/systemd/system/front.socket": "[Socket]\nListenStream=7778\n",
+    "etc/systemd/system/sweep.service": "[Service]\nType=oneshot\nExecStart=/bin/true\n",
+    "etc/systemd/system/sweep.timer": "[Timer]\nOnActiveSec=1d\n[Install]\nWantedBy=timers.target\n",
     "etc/systemd/system/partial.service": SLEEPS + "EnvironmentFile=/etc/partial\n",
     "etc/systemd/system/db@.service": SLEEPS + "[Unit]\nPartOf=db.service\n",
     "etc/systemd/system/db.service": "[Unit]\nWants=db@one.service db@two.service\n[Service]\n"
@@ -47,7 +51,7 @@ class Protect(unittest.TestCase):
         return self.network.run("curl", "-sm", "20", "--noproxy", "*", VIP).stdout.strip()
 
     def test_1_bad_input_changes_nothing(self):
-        self.both("systemctl enable --now nginx; systemctl start lazy.socket")
+        self.both("systemctl enable --now nginx")
         self.one.run("touch /etc/partial; useradd guest; systemctl mask getty@tty9")
         state = ("muster configure show; ip -4 -o address;"
                  " systemctl show nginx -p MainPID,UnitFileState")
@@ -58,9 +62,10 @@ class Protect(unittest.TestCase):
         self.refused("muster unprotect nginx --yes", "not found")
         for arguments, reason in (
                 ("", "missing argument"), ("ngnix", "no node is suitable"),
-                ("corosync", "every node needs it"), ("lazy", "disable --now lazy.socket"),
+                ("corosync", "every node needs it"), ("nginx postgresql", "cannot combine"),
+                ("nginx --nodes node1,node9", "invalid value"), ("nginx --nodes ,", "invalid value"),
                 ("getty@tty9", "is masked"),
-                ("endless", "never kills"), ("test-fails", "Type=oneshot"),
+                ("test-fails", "Type=oneshot"),
                 ("partial", '"node2" cannot run the service: file /etc/partial not found'),
                 ("nginx --nic eth0", "require --ip"), ("--ip 192.0.2.300", "invalid value"),
                 ("--ip 192.0.2.255", "broadcast"), ("--ip 192.0.2.2", "own address"),
@@ -158,8 +163,8 @@ class Protect(unittest.TestCase):
     def test_5_units_that_escape_or_cut_off(self):
         self.one.run("systemctl enable db@one; systemctl start db;"
                      " systemctl start --no-block recovers")
-        for unit, reason in (("db@one", '"db.service" would start'),
-                             ("db@two", '"db.service" would start'), ("db", "only groups"),
+        for unit, reason in (("db@one", '"db.service" depends on'), ("endless", "never kills"),
+                             ("db@two", '"db.service" depends on'), ("db", "only groups"),
                              ("recovers", "starting or stopping"),
                              ("uplink", "sets up the network"), ("ifup@eth9", "every node needs")):
             with self.subTest(unit):
@@ -186,6 +191,31 @@ class Protect(unittest.TestCase):
             self.assertNotIn("192.0.2.14", self.one.run("ip address"))
         self.one.run(f"{command} 'http://me:s3cret@localhost/?token=s3cret'")
         self.assertNotIn("s3cret", self.one.run("muster log; journalctl -u musterd"))
+
+    def test_8_several_units_on_named_nodes(self):
+        units = "lazy.socket lazy front sweep.timer"
+        state = f"systemctl show {units} -p MainPID,ActiveState,UnitFileState"
+        active = f"systemctl is-active {units} | grep -cx active"
+        before = self.both(f"systemctl enable --now {units}; {state}")
+        pid = self.one.run("systemctl show front -p MainPID")
+        self.one.run(f"{PROTECT} front lazy --ip 192.0.2.15 --nodes node1")
+        self.assertEqual(self.two.run(state), before[1])
+        self.refused(f"{PROTECT} front --nodes node2", "which --nodes omits")
+        self.one.run(f"{PROTECT} sweep front")
+        self.assertRegex(self.one.run("muster configure show front").replace("\\", ""), r"\s+".join(
+            ("front-ip", "front-lazy.socket", "front-lazy.service", "front-service", "front-sweep.timer")))
+        self.assertIn("nothing to change", self.one.run(f"{PROTECT} front lazy sweep --nodes node1 2>&1"))
+        self.assertEqual(self.two.run(state), before[1])
+
+        self.one.run(f"{PROTECT} front --nodes node2,node1")
+        self.assertEqual(self.both(active), ["4", "0"])
+        self.assertEqual(self.one.run("systemctl show front -p MainPID"), pid)
+        self.one.run("muster --wait resource move front node2")
+        self.refused("muster unprotect sweep.timer --yes", 'run "muster unprotect front"')
+        self.one.run("muster unprotect front --yes --wait")
+        self.assertNotIn("front", self.one.run("muster configure show"))
+        self.assertEqual(self.both(active), ["0", "4"])
+        self.assertEqual(self.both(f"systemctl is-enabled {units} | grep -cx enabled"), ["0", "4"])
 
 
 if __name__ == "__main__":

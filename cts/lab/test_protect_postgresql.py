@@ -191,6 +191,8 @@ class InLab(test_database.DatabaseTest):
                          ["restore_command", "recovery_min_apply_delay"])
         self.lab.shell("node1", f"cp -a {DATA} {DATA}.old")
         self.lab.halt("node3")
+        self.assertIn("postgresql-ip-only-nodes", self.lab.shell(
+            "node1", f"{PROTECT} --ip {ADDRESS} --nodes node1,node2 --dry-run"))
         self.assertEqual(self.protect(f"--ip {ADDRESS} --force"), ("node1", 1))
         process = self.lab.shell("node1", f"head -1 {DATA}/postmaster.pid")
         self.lab.boot("node3")
@@ -199,6 +201,9 @@ class InLab(test_database.DatabaseTest):
         self.done("--wait", "resource", "refresh", "postgresql", "node3")
         self.lab.shell("node3", f"{PSQL} -c 'select 1' && pg_dropcluster --stop {VERSION} main")
         self.assertEqual(self.protect(), ("node1", 2))
+        self.assertIn("first move the primary", self.lab.shell("node1", f"! {PROTECT} --nodes node2,node3 2>&1"))
+        self.assertEqual(self.protect("--nodes node1,node2"), ("node1", 1))
+        self.assertEqual(self.protect("--nodes all"), ("node1", 2))
         self.assertEqual(self.lab.shell("node1", f"head -1 {DATA}/postmaster.pid"), process)
         self.done("--wait", "resource", "stop", "postgresql")  # As after an interrupted release.
         self.lab.halt("node3")

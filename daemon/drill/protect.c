@@ -99,7 +99,7 @@ properties_read(struct step *step)
         step->arena,
         "Id LoadState ActiveState SubState Transient Type RemainAfterExit KillMode SendSIGKILL "
         "TimeoutStartUSec TimeoutStopUSec TriggeredBy Triggers RequiredBy WantedBy BoundBy "
-        "UpheldBy ConsistsOf Before After NRestarts FragmentPath");
+        "UpheldBy ConsistsOf Before After NRestarts FragmentPath Accept");
     json_auto_t *all = NULL;
     json_t *properties;
 
@@ -193,6 +193,7 @@ unit_inspect(struct step *step)
     /* Unlike UnitFileState, this also covers init scripts. */
     mu_field_set(facts, "enabled",
                  json_boolean(unit_has_state(step, "is-enabled", step->unit, "enabled")));
+    mu_field_set(facts, "can_be_exclusive", json_true());
     mu_drill_set_text(facts, "starter", starters_find(step, facts));
     mu_field_set(facts, "start_ms",
                  timeout_parse(step->arena, mu_drill_get_text(facts, "TimeoutStartUSec")));

@@ -28,25 +28,6 @@ mu_takeover_add_finding(struct mu_takeover *takeover, enum mu_takeover_level lev
         (struct mu_takeover_finding){level, option, text};
 }
 
-static const json_t *
-unit_facts(const struct mu_takeover_node *node)
-{
-    return json_object_get(node->facts, "unit");
-}
-
-bool
-mu_takeover_is_running(const struct mu_takeover_node *node)
-{
-    return mu_names_is_among(mu_field_text_or(unit_facts(node), "ActiveState", "unknown"),
-                             "active reloading refreshing");
-}
-
-bool
-mu_takeover_is_enabled(const struct mu_takeover_node *node)
-{
-    return mu_field_is_true(unit_facts(node), "enabled");
-}
-
 bool
 mu_takeover_has_address(const struct mu_takeover_node *node)
 {
@@ -54,22 +35,23 @@ mu_takeover_has_address(const struct mu_takeover_node *node)
 }
 
 bool
-mu_takeover_needs_stop(const struct mu_takeover *takeover, const struct mu_takeover_node *node)
+mu_takeover_needs_stop(const struct mu_takeover *takeover, const struct mu_takeover_unit *unit,
+                       const struct mu_takeover_node *node)
 {
-    if (node != takeover->holder && mu_takeover_is_running(node)) {
-        return takeover->holder && mu_takeover_is_running(takeover->holder) &&
-               !node->is_in_maintenance;
+    if (node != takeover->holder && mu_takeover_is_running(unit, node)) {
+        return mu_takeover_runs_any_unit(takeover, takeover->holder) && !node->is_in_maintenance;
     }
     /* With Restart=, a unit that lacks its address is "activating" for ever. */
-    return takeover->is_unit_new &&
-           mu_drill_field_equals(unit_facts(node), "ActiveState", "activating");
+    return unit->is_new &&
+           mu_drill_field_equals(mu_takeover_get_facts(unit, node), "ActiveState", "activating");
 }
 
 bool
 mu_takeover_needs_address(const struct mu_takeover *takeover)
 {
     return takeover->is_address_new && takeover->holder &&
-           mu_takeover_is_running(takeover->holder) && !mu_takeover_has_address(takeover->holder);
+           mu_takeover_runs_any_unit(takeover, takeover->holder) &&
+           !mu_takeover_has_address(takeover->holder);
 }
 
 bool
@@ -82,8 +64,9 @@ mu_takeover_is_essential_unit(const char *unit)
                   strncmp(unit, *prefix, strlen(*prefix)) == 0 &&
                       strncmp(unit, "systemd-nspawn@", strlen("systemd-nspawn@")) != 0 &&
                       !mu_text_equal(unit, "muster-web.service")) ||
-           mu_names_is_among(unit, "ssh.service sshd.service networking.service "
-                                   "NetworkManager.service sbd.service");
+           mu_names_is_among(unit,
+                             "ssh.service sshd.service ssh.socket sshd.socket networking.service "
+                             "NetworkManager.service sbd.service");
 }
 
 static bool
@@ -116,20 +99,6 @@ mu_takeover_check_needs_address(const char *check, const char *address)
            !url_has_host(check, "::1");
 }
 
-int64_t
-mu_takeover_find_longest_ms(const struct mu_takeover *takeover, const char *name)
-{
-    int64_t longest_ms = 0;
-
-    for (size_t i = 0; i < takeover->nodes.count; i++) {
-        const struct mu_takeover_node *node = &takeover->nodes.items[i];
-        int64_t ms = node->fault ? 0 : mu_field_number(unit_facts(node), name);
-
-        longest_ms = ms > longest_ms ? ms : longest_ms;
-    }
-    return longest_ms;
-}
-
 void
 mu_takeover_reject_node(struct mu_takeover *takeover, struct mu_takeover_node *node,
                         const char *option, const char *fault)
@@ -157,21 +126,27 @@ mu_takeover_reject_node(struct mu_takeover *takeover, struct mu_takeover_node *n
     }
 }
 
-/* A failed stop is answered by a fencing, so systemd must be able to kill the service. */
+/* A failed stop is answered by a fencing, so systemd or the daemon must be able to kill the
+ * service. */
 static void
-unit_stop_review(struct mu_takeover *takeover, const json_t *facts)
+unit_stop_review(struct mu_takeover *takeover, const char *unit, const json_t *facts)
 {
-    const char *unit = takeover->unit;
     int64_t stop_ms = mu_field_number(facts, "stop_ms");
 
-    if (stop_ms == 0 || mu_drill_field_equals(facts, "SendSIGKILL", "no") ||
-        mu_drill_field_equals(facts, "KillMode", "none")) {
+    if (!mu_field_is_true(facts, "can_be_exclusive") &&
+        (stop_ms == 0 || mu_drill_field_equals(facts, "SendSIGKILL", "no") ||
+         mu_drill_field_equals(facts, "KillMode", "none"))) {
         mu_takeover_add_finding(
             takeover, MU_TAKEOVER_FORCIBLE, "unit",
             "systemd never kills unit \"%s\", so a hung process would survive a stop or get its "
             "node fenced; set a finite TimeoutStopSec, SendSIGKILL=yes and a KillMode other than "
             "none with \"systemctl edit %s\" on every node, or use --force",
             unit, unit);
+    } else if (stop_ms == 0) {
+        mu_takeover_add_finding(
+            takeover, MU_TAKEOVER_WARNING, "unit",
+            "systemd never kills a hung \"%s\", which delays the recovery and can get its node fenced; to prevent that, set TimeoutStopSec in the unit",
+            unit);
     } else if (stop_ms > SLOW_STOP_MS) {
         mu_takeover_add_finding(takeover, MU_TAKEOVER_WARNING, "unit",
                                 "systemd waits %lld s before it kills a hung \"%s\", which delays "
@@ -180,22 +155,20 @@ unit_stop_review(struct mu_takeover *takeover, const json_t *facts)
     }
 }
 
-static void
-unit_activation_review(struct mu_takeover *takeover, const struct mu_takeover_node *node)
+/* Returns whether a protected service is part of the unit that has these facts. */
+static bool
+has_protected_part(const struct mu_takeover *takeover, const json_t *facts)
 {
-    const json_t *facts = unit_facts(node);
-    const char *unit = takeover->unit;
-    const char *trigger = mu_field_text(facts, "trigger");
+    return MU_ANY(unit, takeover->units.items, takeover->units.count,
+                  !mu_takeover_is_trigger(unit->name) &&
+                      mu_names_is_among(unit->name, mu_drill_get_text(facts, "ConsistsOf")));
+}
 
-    if (trigger) {
-        mu_takeover_add_finding(
-            takeover, MU_TAKEOVER_REFUSAL, "unit",
-            "\"%s\" would start unit \"%s\" on node \"%s\" outside the cluster's control; run "
-            "\"systemctl disable --now %s\" on every node or, if the service requires that unit, "
-            "put both into a group with \"muster configure\"",
-            trigger, unit, node->name, trigger);
-    }
-    if (mu_drill_field_equals(facts, "Type", "oneshot")) {
+static void
+unit_activation_review(struct mu_takeover *takeover, const char *unit, const json_t *facts,
+                       const struct mu_takeover_node *node)
+{
+    if (mu_drill_field_equals(facts, "Type", "oneshot") && !has_protected_part(takeover, facts)) {
         mu_takeover_add_finding(
             takeover,
             mu_drill_field_equals(facts, "RemainAfterExit", "yes") ? MU_TAKEOVER_WARNING
@@ -218,43 +191,67 @@ unit_activation_review(struct mu_takeover *takeover, const struct mu_takeover_no
 }
 
 static void
-unit_role_review(struct mu_takeover *takeover, const json_t *facts)
+unit_role_review(struct mu_takeover *takeover, const char *unit, const json_t *facts)
 {
     const char *parts = mu_drill_get_text(facts, "ConsistsOf");
 
-    if (*parts && mu_drill_field_equals(facts, "Type", "oneshot") && !takeover->check) {
+    if (*parts && mu_drill_field_equals(facts, "Type", "oneshot") && !takeover->check &&
+        !has_protected_part(takeover, facts)) {
         mu_takeover_add_finding(
             takeover, MU_TAKEOVER_FORCIBLE, "unit",
-            "unit \"%s\" only groups other units (%s), and stays active if they fail; specify one of them, or use --check",
-            takeover->unit, parts);
+            "unit \"%s\" only groups other units (%s), and stays active if they fail; specify them too, or use --check",
+            unit, parts);
     }
     if (mu_names_is_among("network.target", mu_drill_get_text(facts, "Before")) ||
         mu_names_is_among("network-pre.target", mu_drill_get_text(facts, "Before"))) {
         mu_takeover_add_finding(
             takeover, MU_TAKEOVER_FORCIBLE, "unit",
             "unit \"%s\" sets up the network, and would run on one node only; if the other nodes do not need it, use --force",
-            takeover->unit);
+            unit);
+    }
+}
+
+static bool
+follows_group(const struct mu_takeover *takeover, const char *name,
+              const struct mu_takeover_node *node)
+{
+    return MU_ANY(unit, takeover->units.items, takeover->units.count,
+                  mu_text_equal(unit->name, name) ||
+                      mu_names_is_among(
+                          name, mu_drill_get_text(mu_takeover_get_facts(unit, node), "Triggers")));
+}
+
+static void
+unit_starter_review(struct mu_takeover *takeover, const struct mu_takeover_unit *unit,
+                    const struct mu_takeover_node *node)
+{
+    char *starters = mu_arena_strdup(
+        takeover->arena, mu_drill_get_text(mu_takeover_get_facts(unit, node), "starter"));
+
+    for (const char *starter; (starter = strsep(&starters, " ")) && *starter;) {
+        if (follows_group(takeover, starter, node)) {
+            continue;
+        }
+        if (mu_field_is_true(mu_takeover_get_facts(unit, node), "can_be_exclusive")) {
+            mu_takeover_add_finding(
+                takeover, MU_TAKEOVER_WARNING, "unit",
+                "\"%s\" depends on unit \"%s\", which runs on one node only; if they belong together, specify both units",
+                starter, unit->name);
+        } else {
+            mu_takeover_add_finding(
+                takeover, unit->is_new ? MU_TAKEOVER_FORCIBLE : MU_TAKEOVER_WARNING, "unit",
+                "\"%s\" would start unit \"%s\" on node \"%s\" outside the cluster's control, even if it is disabled; specify both units, or remove that dependency (see muster-protect(8))",
+                starter, unit->name, node->name);
+        }
     }
 }
 
 static void
-unit_starter_review(struct mu_takeover *takeover, const struct mu_takeover_node *node)
+unit_review(struct mu_takeover *takeover, const struct mu_takeover_unit *member,
+            struct mu_takeover_node *node)
 {
-    const char *starter = mu_drill_get_text(unit_facts(node), "starter");
-
-    if (*starter) {
-        mu_takeover_add_finding(
-            takeover, takeover->is_unit_new ? MU_TAKEOVER_FORCIBLE : MU_TAKEOVER_WARNING, "unit",
-            "\"%s\" would start unit \"%s\" on node \"%s\" outside the cluster's control, even if it is disabled; remove that dependency (see muster-protect(8))",
-            starter, takeover->unit, node->name);
-    }
-}
-
-static void
-unit_review(struct mu_takeover *takeover, struct mu_takeover_node *node)
-{
-    const json_t *facts = unit_facts(node);
-    const char *unit = takeover->unit;
+    const json_t *facts = mu_takeover_get_facts(member, node);
+    const char *unit = member->name;
     const char *fault = NULL;
 
     if (mu_drill_field_equals(facts, "LoadState", "not-found")) {
@@ -270,12 +267,12 @@ unit_review(struct mu_takeover *takeover, struct mu_takeover_node *node)
         mu_takeover_add_finding(takeover, MU_TAKEOVER_REFUSAL, "unit",
                                 "unit \"%s\" is an alias; specify \"%s\"", unit,
                                 mu_drill_get_text(facts, "Id"));
-    } else if (takeover->is_unit_new) {
-        unit_activation_review(takeover, node);
-        unit_role_review(takeover, facts);
-        unit_stop_review(takeover, facts);
+    } else if (member->is_new && !mu_takeover_is_trigger(unit)) {
+        unit_activation_review(takeover, unit, facts, node);
+        unit_role_review(takeover, unit, facts);
+        unit_stop_review(takeover, unit, facts);
     }
-    unit_starter_review(takeover, node);
+    unit_starter_review(takeover, member, node);
     if (fault) {
         mu_takeover_reject_node(takeover, node, "unit",
                                 mu_text_make(takeover->arena, "unit \"%s\" %s", unit, fault));
@@ -336,11 +333,18 @@ check_review(struct mu_takeover *takeover, const struct mu_takeover_node *node)
     }
 }
 
+/* Sockets and timers are often active on every node, so a running service counts more. */
 static int
-holder_score(const struct mu_takeover_node *node)
+holder_score(const struct mu_takeover *takeover, const struct mu_takeover_node *node)
 {
-    int presence = 8 * mu_takeover_is_running(node) + 4 * mu_takeover_has_address(node);
+    int presence =
+        8 * mu_takeover_runs_any_unit(takeover, node) + 4 * mu_takeover_has_address(node);
 
+    mu_takeover_foreach_unit(unit, takeover)
+    {
+        presence +=
+            16 * (!mu_takeover_is_trigger(unit->name) && mu_takeover_is_running(unit, node));
+    }
     return presence > 0 ? presence + 2 * !node->is_standby + node->is_local : 0;
 }
 
@@ -350,30 +354,38 @@ holder_choose(struct mu_takeover *takeover)
     struct mu_takeover_node *best = NULL;
 
     for (size_t i = 0; i < takeover->nodes.count; i++) {
-        if (holder_score(&takeover->nodes.items[i]) > (best ? holder_score(best) : 0)) {
+        if (holder_score(takeover, &takeover->nodes.items[i]) >
+            (best ? holder_score(takeover, best) : 0)) {
             best = &takeover->nodes.items[i];
         }
     }
     if (!takeover->holder) {
         takeover->holder = best;
-    } else if (takeover->is_unit_new && best && mu_takeover_is_running(best) &&
-               !mu_takeover_is_running(takeover->holder)) {
-        mu_takeover_add_finding(takeover, MU_TAKEOVER_REFUSAL, "unit",
-                                "unit \"%s\" runs on node \"%s\", but the address is on node "
-                                "\"%s\"; first move the address with \"muster resource move\"",
-                                takeover->unit, best->name, takeover->holder->name);
+    }
+    mu_takeover_foreach_unit(unit, takeover)
+    {
+        const struct mu_takeover_node *other = MU_FIND(
+            node, takeover->nodes.items, takeover->nodes.count, mu_takeover_is_running(unit, node));
+
+        if (unit->is_new && other && takeover->holder &&
+            !mu_takeover_is_running(unit, takeover->holder)) {
+            mu_takeover_add_finding(
+                takeover, MU_TAKEOVER_REFUSAL, "unit",
+                "unit \"%s\" runs on node \"%s\", but the rest of the service is on node \"%s\"; first start the unit there, or move a protected group with \"muster resource move\"",
+                unit->name, other->name, takeover->holder->name);
+        }
     }
 }
 
 void
 mu_takeover_review_facts(struct mu_takeover *takeover)
 {
-    bool is_new = takeover->is_unit_new || takeover->is_address_changed;
-
     holder_choose(takeover);
     for (size_t i = 0; i < takeover->nodes.count; i++) {
         struct mu_takeover_node *node = &takeover->nodes.items[i];
         const char *error = mu_field_text(node->facts, "error");
+        const bool is_new =
+            takeover->is_unit_new || takeover->is_address_changed || node->was_outside;
 
         if (error) {
             mu_takeover_add_finding(
@@ -389,8 +401,9 @@ mu_takeover_review_facts(struct mu_takeover *takeover)
                                     "over a service; end it with \"muster maintenance stop\"",
                                     node->name);
         }
-        if (takeover->unit) {
-            unit_review(takeover, node);
+        mu_takeover_foreach_unit(unit, takeover)
+        {
+            unit_review(takeover, unit, node);
         }
         if (takeover->address) {
             address_review(takeover, node);
@@ -403,10 +416,11 @@ mu_takeover_review_facts(struct mu_takeover *takeover)
 
 void
 mu_takeover_review_inventory(struct mu_takeover *takeover, struct mu_takeover_node *node,
-                             json_t *inventory, json_t *reference)
+                             const struct mu_takeover_unit *unit, json_t *inventory,
+                             json_t *reference)
 {
     struct mu_drill_site site = {
-        .accepted = "", .node = node->name, .is_active = mu_takeover_is_running(node)};
+        .accepted = "", .node = node->name, .is_active = mu_takeover_is_running(unit, node)};
     json_t *result = mu_drill_evaluate(&site, inventory, reference, takeover->arena);
     const json_t *checks = json_object_get(result, "checks");
 
@@ -429,44 +443,54 @@ mu_takeover_review_inventory(struct mu_takeover *takeover, struct mu_takeover_no
 
 /* If no instance runs, only the start at boot indicates which node has the data. */
 static void
-stopped_unit_review(struct mu_takeover *takeover)
+stopped_unit_review(struct mu_takeover *takeover, const struct mu_takeover_unit *unit)
 {
     const struct mu_takeover_node *nodes = takeover->nodes.items;
     const struct mu_takeover_node *enabled =
-        MU_FIND(one, nodes, takeover->nodes.count, mu_takeover_is_enabled(one));
+        MU_FIND(one, nodes, takeover->nodes.count, mu_takeover_is_enabled(unit, one));
 
-    if (enabled &&
-        MU_ANY(one, nodes, takeover->nodes.count, !one->fault && !mu_takeover_is_enabled(one))) {
+    if (enabled && MU_ANY(one, nodes, takeover->nodes.count,
+                          !one->fault && !mu_takeover_is_enabled(unit, one))) {
         mu_takeover_add_finding(
             takeover, MU_TAKEOVER_REFUSAL, "unit",
             "unit \"%s\" is enabled on node \"%s\" but is not running, so the cluster might start it on a node without its data; first run \"systemctl start %s\" on the node with the data or, if any node will do, disable the unit",
-            takeover->unit, enabled->name, takeover->unit);
+            unit->name, enabled->name, unit->name);
     }
 }
 
-void
-mu_takeover_review_instances(struct mu_takeover *takeover)
+static void
+instances_review(struct mu_takeover *takeover, const struct mu_takeover_unit *unit)
 {
     const struct mu_takeover_node *holder = takeover->holder;
 
-    if (takeover->is_unit_new && (!holder || !mu_takeover_is_running(holder))) {
-        stopped_unit_review(takeover);
+    if (!mu_takeover_is_running(unit, holder)) {
+        stopped_unit_review(takeover, unit);
     }
-    if (!takeover->is_unit_new || !holder ||
-        !MU_ANY(one, takeover->nodes.items, takeover->nodes.count,
-                one != holder && mu_takeover_is_running(one))) {
+    if (!holder || !MU_ANY(one, takeover->nodes.items, takeover->nodes.count,
+                           one != holder && mu_takeover_is_running(unit, one))) {
         return;
     }
     if (holder->is_local || mu_takeover_has_address(holder)) {
         mu_takeover_add_finding(
             takeover, MU_TAKEOVER_WARNING, "unit",
             "unit \"%s\" runs on several nodes, and Muster copies no data: after a failover, clients get the data of another node than \"%s\"",
-            takeover->unit, holder->name);
+            unit->name, holder->name);
     } else {
         mu_takeover_add_finding(
             takeover, MU_TAKEOVER_REFUSAL, "unit",
             "cannot determine which instance of unit \"%s\" has the current data; stop the others with \"systemctl stop\", or run the command on its node, which must not be in standby",
-            takeover->unit);
+            unit->name);
+    }
+}
+
+void
+mu_takeover_review_instances(struct mu_takeover *takeover)
+{
+    mu_takeover_foreach_unit(unit, takeover)
+    {
+        if (unit->is_new && !mu_takeover_is_trigger(unit->name)) {
+            instances_review(takeover, unit);
+        }
     }
 }
 

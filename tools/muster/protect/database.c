@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* "muster protect postgresql" and its "muster unprotect".
+/* The target for a replicated PostgreSQL database and its addresses.
  *
  * Whatever can fail is done while the database still runs; the primary stops last. */
 #include "tools/muster/protect/database.h"
 #include "tools/common/client/live.h"
 
 #include <limits.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <sys/random.h>
 
@@ -17,10 +16,8 @@
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
-#include "tools/common/client/client.h"
 #include "tools/common/client/request.h"
 #include "tools/common/client/snapshot.h"
-#include "tools/common/config/precondition.h"
 #include "whatif/inject.h"
 
 const char *
@@ -167,23 +164,34 @@ reader_review(struct mu_protect *reader, const struct mu_doc *cib)
     return code ? code : mu_protect_probe_address(reader);
 }
 
-/* Changes nothing. */
 static int
-nodes_review(struct mu_database *database, const struct mu_doc *cib)
+database_inspect(struct mu_protect *protect)
 {
-    struct mu_protect *protect = database->protect;
-    int code = mu_protect_examine_nodes(protect, cib);
+    struct mu_database *database = mu_arena_new(&protect->tool->arena, struct mu_database, 1);
+    const struct mu_doc *cib = protect->edit->doc;
+    int code = options_check(protect);
 
+    code = code ? code : mu_database_read(database, protect, cib);
+    code = code ? code : addresses_read(database, cib);
+    code = code ? code : mu_protect_examine_nodes(protect, cib);
+    if (code) {
+        return code;
+    }
     if (database->is_configured && !database->has_record) {
         database->source = mu_database_find_marked(database);
     } else if (database->is_configured || database->old_id) {
         database->source = mu_database_find_primary(database, cib);
     }
-    code = code ? code : mu_database_choose_holder(database);
-    code = code || !database->old_id ? code : mu_database_check_managed(database);
-    if (code) {
-        return code;
-    }
+    code = mu_database_choose_holder(database);
+    return code || !database->old_id ? code : mu_database_check_managed(database);
+}
+
+static int
+database_review(struct mu_protect *protect)
+{
+    struct mu_database *database = protect->database;
+    int code;
+
     protect->takeover.is_unit_new = !database->is_configured;
     mu_takeover_review_facts(&protect->takeover);
     if (!database->is_configured) {
@@ -196,7 +204,7 @@ nodes_review(struct mu_database *database, const struct mu_doc *cib)
     code = code ? code : mu_protect_probe_address(protect);
     if (!code && database->reader.takeover.address &&
         database->reader.takeover.is_address_changed) {
-        code = reader_review(&database->reader, cib);
+        code = reader_review(&database->reader, protect->edit->doc);
     }
     return code;
 }
@@ -213,10 +221,10 @@ is_repaired(const struct mu_takeover *takeover, const struct mu_takeover_node *n
     return node->lacked_unit && is_standby(takeover, node);
 }
 
-static void
-steps_announce(struct mu_database *database)
+static int
+database_preview(struct mu_protect *protect)
 {
-    struct mu_protect *protect = database->protect;
+    const struct mu_database *database = protect->database;
 
     mu_protect_announce_step(protect, "probe", is_repaired, "probe the database again");
     if (!database->is_configured) {
@@ -237,6 +245,7 @@ steps_announce(struct mu_database *database)
             protect, "restart", mu_protect_is_holder,
             "restart the database once, as the primary; clients are disconnected");
     }
+    return MU_TOOL_OK;
 }
 
 /* A new node was probed before it was ready. */
@@ -261,10 +270,16 @@ nodes_refresh(struct mu_database *database)
 }
 
 static int
-takeover_run(struct mu_database *database)
+database_prepare(struct mu_protect *protect)
 {
-    int code = database->old_id ? mu_database_stop_clone(database) : MU_TOOL_OK;
+    struct mu_database *database = protect->database;
+    int code = mu_database_run_action(database, "prepare", mu_database_is_usable);
 
+    (void)json_object_del(database->facts, "files");
+    /* Neither Ctrl-C nor a lost terminal may leave the database stopped. */
+    code = code ? code : mu_protect_block_signals();
+    protect->is_incomplete = code == MU_TOOL_OK;
+    code = code || !database->old_id ? code : mu_database_stop_clone(database);
     if (!code && !database->has_record && !database->is_configured) {
         code = mu_database_run_action(database, "clear", mu_database_is_usable);
     }
@@ -274,42 +289,28 @@ takeover_run(struct mu_database *database)
         code || database->has_record ? code : mu_database_mark_primary(database, database->source);
     code = code ? code : mu_database_run_action(database, "claim", mu_protect_is_holder);
     code = code ? code : mu_database_run_action(database, "stop", mu_protect_is_holder);
-    if (!code && database->keeps_config) {
-        mu_tool_say(database->tool, "updated the nodes; the cluster configuration stays as it is");
-    } else if (!code) {
-        code = mu_cib_edit_run(database->tool, mu_database_write, database);
-    }
-    code = code || !database->is_configured ? code : nodes_refresh(database);
-    if (code) {
-        mu_tool_warn(
-            database->tool,
-            "the takeover is incomplete, and the database might be stopped; repeat the command with --pgdata %s",
-            mu_field_text(database->facts, "pgdata"));
-    }
     return code;
 }
 
-/* Neither Ctrl-C nor a lost terminal may leave the database stopped. */
 static int
-signals_defer(struct mu_database *database, int (*run)(struct mu_database *database))
+database_finish(struct mu_protect *protect)
 {
-    static const int numbers[] = {SIGINT, SIGTERM, SIGHUP, SIGPIPE};
-    const bool is_waiting = database->tool->is_waiting;
-    sigset_t blocked;
-    sigset_t before;
-    int code;
-
-    (void)sigemptyset(&blocked);
-    for (size_t i = 0; i < MU_COUNT(numbers); i++) {
-        (void)sigaddset(&blocked, numbers[i]);
+    if (!mu_cib_edit_has_changed(protect->edit)) {
+        mu_tool_say(protect->tool, "updated the nodes; the cluster configuration stays as it is");
     }
-    (void)sigprocmask(SIG_BLOCK, &blocked, &before);
-    database->tool->is_waiting = false;
-    code = run(database);
-    database->tool->is_waiting = is_waiting;
-    (void)fflush(stdout);
-    (void)sigprocmask(SIG_SETMASK, &before, NULL);
-    return code;
+    return protect->database->is_configured ? nodes_refresh(protect->database) : MU_TOOL_OK;
+}
+
+static int
+database_cancel(struct mu_protect *protect)
+{
+    if (protect->is_incomplete) {
+        mu_tool_warn(
+            protect->tool,
+            "the takeover is incomplete, and the database might be stopped; repeat the command with --pgdata %s",
+            mu_field_text(protect->database->facts, "pgdata"));
+    }
+    return MU_TOOL_OK;
 }
 
 /* The clone is stopped before the commit, so the commit itself stops nothing. */
@@ -349,51 +350,29 @@ replicas_predict(const struct mu_database *database, struct mu_snapshot *after)
 }
 
 static int
-change_apply(struct mu_database *database, struct mu_cib_edit *edit)
+database_predict(struct mu_protect *protect)
 {
-    struct mu_snapshot *after = NULL;
-    int code = mu_snapshot_foretell(edit->tool, edit->doc, &after);
+    const struct mu_database *database = protect->database;
 
-    if (!code && !(database->has_record && database->is_configured)) {
-        after = replicas_predict(database, after);
-        history_clear(database, database->old_clone, after);
-        history_clear(database, database->old_address, after);
+    if (!database->has_record || !database->is_configured) {
+        protect->after = replicas_predict(database, protect->after);
+        history_clear(database, database->old_clone, protect->after);
+        history_clear(database, database->old_address, protect->after);
     }
-    code = code ? code : mu_protect_confirm(database->protect, edit, after);
-    if (code || edit->tool->is_dry_run) {
-        return code;
-    }
-    database->keeps_config = database->has_record && !mu_cib_edit_has_changed(edit);
-    code = mu_precondition_check_current(edit->tool);
-    code = code ? code : mu_database_run_action(database, "prepare", mu_database_is_usable);
-    (void)json_object_del(database->facts, "files");
-    return code ? code : signals_defer(database, takeover_run);
+    return MU_TOOL_OK;
 }
 
-int
-mu_protect_take_database(struct mu_cib_edit *edit, void *context)
+static int
+database_report(struct mu_protect *protect)
 {
-    struct mu_protect *protect = context;
-    struct mu_tool *tool = edit->tool;
-    struct mu_database database = {0};
-    int code = options_check(protect);
+    const struct mu_cib_edit *edit = protect->edit;
+    struct mu_tool *tool = protect->tool;
 
-    code = code ? code : mu_database_read(&database, protect, edit->doc);
-    protect->unit_id = database.id;
-    code = code ? code : addresses_read(&database, edit->doc);
-    code = code ? code : nodes_review(&database, edit->doc);
-    code = code ? code : mu_database_write(edit, &database);
-    if (code) {
-        return code;
-    }
-    steps_announce(&database);
-    if (mu_cib_edit_has_changed(edit) || json_array_size(protect->steps) > 0) {
-        code = change_apply(&database, edit);
-    } else {
+    if (protect->is_unchanged) {
         mu_protect_report_unchanged(protect, edit, NULL);
     }
-    if (code || tool->is_dry_run) {
-        return code;
+    if (tool->is_dry_run) {
+        return MU_TOOL_OK;
     }
     if (mu_text_equal_or_null(mu_edit_get(edit->doc, protect->name, MU_EDIT_META, "target-role"),
                               "Stopped")) {
@@ -401,7 +380,7 @@ mu_protect_take_database(struct mu_cib_edit *edit, void *context)
                     protect->name);
         return MU_TOOL_OK;
     }
-    return mu_database_await(&database);
+    return mu_database_await(protect->database);
 }
 
 static bool
@@ -452,66 +431,85 @@ record_check(const struct mu_database *database, const struct mu_doc *cib)
         database->source);
 }
 
-/* The resources are deleted last, because a repetition needs their parameters and the record. */
 static int
-release_run(struct mu_database *database)
+database_inspect_undo(struct mu_protect *protect)
 {
-    struct mu_protect *protect = database->protect;
-    int code = mu_database_stop_clone(database);
+    struct mu_database *database = mu_arena_new(&protect->tool->arena, struct mu_database, 1);
+    const struct mu_doc *cib = protect->edit->doc;
+    int code = mu_database_read(database, protect, cib);
 
-    code = code ? code : mu_database_run_action(database, "release", mu_protect_is_holder);
-    code = code ? code : mu_database_run_action(database, "start", mu_protect_is_holder);
-    code = code ? code : mu_database_run_action(database, "clear", is_member);
-    code = code ? code : mu_database_mark_primary(database, NULL);
-    code = code ? code : mu_cib_edit_run(database->tool, mu_database_delete, database);
-    if (code) {
-        mu_tool_warn(
-            database->tool,
-            "the release is incomplete, and the database might be stopped; repeat the command");
-    } else if (protect->takeover.address) {
-        code = mu_protect_run_step(protect, "add-address", mu_protect_is_holder);
-    }
-    return code;
+    database->source = database->has_record ? mu_database_find_primary(database, cib)
+                                            : mu_database_find_marked(database);
+    code = code ? code : mu_protect_read_address(protect, cib, protect->address_id);
+    code = code ? code : mu_database_check_managed(database);
+    code = code ? code : mu_protect_examine_nodes(protect, cib);
+    code = code ? code : mu_database_choose_holder(database);
+    return code ? code : record_check(database, cib);
 }
 
-int
-mu_protect_release_database(struct mu_cib_edit *edit, void *context)
+static int
+database_preview_undo(struct mu_protect *protect)
 {
-    struct mu_protect *protect = context;
-    struct mu_snapshot *after = NULL;
-    struct mu_database database;
-    int code = mu_database_read(&database, protect, edit->doc);
+    struct mu_database *database = protect->database;
+    int code;
 
-    protect->unit_id = database.id;
-    database.source = database.has_record ? mu_database_find_primary(&database, edit->doc)
-                                          : mu_database_find_marked(&database);
-    code = code ? code : mu_protect_read_address(protect, edit->doc, protect->address_id);
-    code = code ? code : mu_database_check_managed(&database);
-    code = code ? code : mu_protect_examine_nodes(protect, edit->doc);
-    code = code ? code : mu_database_choose_holder(&database);
-    code = code ? code : record_check(&database, edit->doc);
-    if (code) {
-        return code;
-    }
     mu_protect_announce_step(protect, "stop", is_standby, "stop the standby, and keep its data");
     mu_protect_announce_step(
         protect, "restart", mu_protect_is_holder,
         "restart the database once, writable and without failover; drop the role muster_replication and its slots");
-    code = mu_database_preview_action(&database, "inspect-release", mu_protect_is_holder);
+    code = mu_database_preview_action(database, "inspect-release", mu_protect_is_holder);
     if (protect->takeover.address) {
         mu_protect_announce_step(
             protect, "keep-address", mu_protect_is_holder,
-            mu_text_make(database.arena,
+            mu_text_make(database->arena,
                          "keep the address until the next boot or \"ip address flush to %s\"",
                          protect->takeover.address));
     }
-    code = code ? code : mu_database_delete(edit, &database);
-    code = code ? code : mu_snapshot_foretell(edit->tool, edit->doc, &after);
-    if (!code) {
-        history_clear(&database, protect->name, after);
-        history_clear(&database, protect->address_id, after);
-    }
-    code = code ? code : mu_protect_confirm(protect, edit, after);
-    code = code || edit->tool->is_dry_run ? code : signals_defer(&database, release_run);
-    return code || edit->tool->is_dry_run ? code : mu_client_settle(edit->tool);
+    history_clear(database, protect->name, protect->after);
+    history_clear(database, protect->address_id, protect->after);
+    return code;
 }
+
+static int
+database_undo(struct mu_protect *protect)
+{
+    struct mu_database *database = protect->database;
+    int code = mu_protect_block_signals();
+
+    code = code ? code : mu_database_stop_clone(database);
+    code = code ? code : mu_database_run_action(database, "release", mu_protect_is_holder);
+    code = code ? code : mu_database_run_action(database, "start", mu_protect_is_holder);
+    code = code ? code : mu_database_run_action(database, "clear", is_member);
+    code = code ? code : mu_database_mark_primary(database, NULL);
+    if (code) {
+        mu_tool_warn(
+            database->tool,
+            "the release is incomplete, and the database might be stopped; repeat the command");
+    }
+    return code;
+}
+
+static int
+database_finish_undo(struct mu_protect *protect)
+{
+    return protect->takeover.address
+               ? mu_protect_run_step(protect, "add-address", mu_protect_is_holder)
+               : MU_TOOL_OK;
+}
+
+const struct mu_protect_target mu_protect_database = {{
+    [MU_PROTECT_INSPECT] = database_inspect,
+    [MU_PROTECT_REVIEW] = database_review,
+    [MU_PROTECT_CONFIGURE] = mu_database_write,
+    [MU_PROTECT_PREVIEW] = database_preview,
+    [MU_PROTECT_PREDICT] = database_predict,
+    [MU_PROTECT_PREPARE] = database_prepare,
+    [MU_PROTECT_FINISH] = database_finish,
+    [MU_PROTECT_CANCEL] = database_cancel,
+    [MU_PROTECT_REPORT] = database_report,
+    [MU_PROTECT_UNDO_INSPECT] = database_inspect_undo,
+    [MU_PROTECT_UNDO_CONFIGURE] = mu_database_delete,
+    [MU_PROTECT_UNDO_PREVIEW] = database_preview_undo,
+    [MU_PROTECT_UNDO] = database_undo,
+    [MU_PROTECT_UNDO_FINISH] = database_finish_undo,
+}};

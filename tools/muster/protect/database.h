@@ -28,7 +28,6 @@ struct mu_database {
     json_t *replies; /* To the last preview, by node. */
     bool is_configured;
     bool has_record;
-    bool keeps_config; /* Only files and units on the nodes change. */
 };
 
 /* database_config.c */
@@ -40,8 +39,9 @@ MU_NODISCARD int mu_database_read(struct mu_database *database, struct mu_protec
 const char *mu_database_find_primary(const struct mu_database *database, const struct mu_doc *cib);
 /* Returns the cluster's generation in which the record was last known to be the newest. */
 uint64_t mu_database_read_generation(const struct mu_database *database, const struct mu_doc *cib);
-/* Their context is the struct mu_database. */
-mu_cib_edit_change mu_database_write, mu_database_delete;
+/* The stages that edit the configuration. */
+int mu_database_write(struct mu_protect *protect);
+int mu_database_delete(struct mu_protect *protect);
 
 /* database_nodes.c */
 

@@ -208,6 +208,7 @@ mu_database_read(struct mu_database *database, struct mu_protect *protect, const
         .reader = {.tool = protect->tool,
                    .takeover.arena = arena,
                    .snapshot = protect->snapshot,
+                   .nodes_option = protect->nodes_option,
                    .replies = protect->replies,
                    .steps = protect->steps},
         .tool = protect->tool,
@@ -218,6 +219,8 @@ mu_database_read(struct mu_database *database, struct mu_protect *protect, const
         .hosts = mu_protect_keep_json(protect, json_object()),
         .is_configured = mu_protect_is_database(protect, cib),
     };
+    protect->database = database;
+    protect->unit_id = id;
     mu_protect_set_name(&database->reader, protect->name);
     database->reader.address_id = mu_text_make(arena, "%s-read-ip", protect->name);
     database->has_record = mu_protect_find_object(cib, database->record_id) != NULL;
@@ -329,29 +332,10 @@ objects_create(const struct mu_database *database, struct mu_cib_edit *edit)
 }
 
 static int
-value_write(struct mu_cib_edit *edit, const char *id, struct mu_edit_value value)
+address_write(struct mu_protect *protect)
 {
-    struct mu_report report;
-
-    mu_report_init(&report, &edit->tool->arena);
-    if (!mu_text_equal_or_null(mu_edit_get(edit->doc, id, value.set, value.name), value.value) &&
-        mu_edit_resource(edit->doc, id, &value, &report) < 0) {
-        mu_diagnostic_report(edit->tool, NULL, "", &report, true);
-        return MU_TOOL_FAILED;
-    }
-    return MU_TOOL_OK;
-}
-
-static int
-address_write(const struct mu_protect *protect, struct mu_cib_edit *edit)
-{
-    const struct mu_edit_value values[] = {
-        {MU_EDIT_PARAMS, "ip", protect->takeover.address},
-        {MU_EDIT_PARAMS, "cidr_netmask", protect->prefix},
-        {MU_EDIT_PARAMS, "nic", protect->nic},
-        {MU_EDIT_PARAMS, "gateway", protect->gateway},
-    };
-    int code = MU_TOOL_OK;
+    struct mu_cib_edit *edit = protect->edit;
+    int code;
 
     if (!protect->takeover.address) {
         return object_delete(edit, protect->address_id);
@@ -363,10 +347,8 @@ address_write(const struct mu_protect *protect, struct mu_cib_edit *edit)
             edit->tool, MU_TOOL_FAILED, "--gateway",
             "--gateway requires ocf:muster:ip; change the agent of the address with \"muster configure edit\"");
     }
-    for (size_t i = 0; !code && protect->takeover.is_address_changed && i < MU_COUNT(values); i++) {
-        code = value_write(edit, protect->address_id, values[i]);
-    }
-    return code;
+    code = mu_protect_write_address(protect);
+    return code ? code : mu_protect_write_limit(edit, protect, protect->address_id);
 }
 
 static const char *
@@ -399,12 +381,13 @@ params_write(const struct mu_database *database, struct mu_cib_edit *edit)
     int code = MU_TOOL_OK;
 
     for (size_t i = 0; !code && !database->is_configured && i < MU_COUNT(path_params); i++) {
-        code = value_write(edit, database->id,
-                           (struct mu_edit_value){MU_EDIT_PARAMS, path_params[i],
-                                                  mu_field_text(database->facts, path_params[i])});
+        code = mu_protect_write_value(
+            edit, database->id,
+            (struct mu_edit_value){MU_EDIT_PARAMS, path_params[i],
+                                   mu_field_text(database->facts, path_params[i])});
     }
     for (size_t i = 0; !code && i < MU_COUNT(values); i++) {
-        code = values[i].value ? value_write(edit, database->id, values[i]) : MU_TOOL_OK;
+        code = values[i].value ? mu_protect_write_value(edit, database->id, values[i]) : MU_TOOL_OK;
     }
     if (!code &&
         mu_text_equal_or_null(param_get(database, edit->doc, database->id, "mode"), "async") &&
@@ -418,9 +401,10 @@ params_write(const struct mu_database *database, struct mu_cib_edit *edit)
 }
 
 int
-mu_database_write(struct mu_cib_edit *edit, void *context)
+mu_database_write(struct mu_protect *protect)
 {
-    const struct mu_database *database = context;
+    struct mu_database *database = protect->database;
+    struct mu_cib_edit *edit = protect->edit;
     int code = database->old_id ? old_replace(database, edit) : MU_TOOL_OK;
 
     if (!database->has_record && !database->is_configured) {
@@ -428,15 +412,18 @@ mu_database_write(struct mu_cib_edit *edit, void *context)
     }
     code = code ? code : objects_create(database, edit);
     code = code ? code : params_write(database, edit);
-    code = code ? code : address_write(database->protect, edit);
-    code = code ? code : address_write(&database->reader, edit);
+    code = code ? code : address_write(protect);
+    database->reader.edit = edit;
+    database->reader.nodes = protect->nodes;
+    code = code ? code : address_write(&database->reader);
     return code ? code : mu_protect_write_exclusions(edit, database->protect);
 }
 
 int
-mu_database_delete(struct mu_cib_edit *edit, void *context)
+mu_database_delete(struct mu_protect *protect)
 {
-    const struct mu_database *database = context;
+    struct mu_database *database = protect->database;
+    struct mu_cib_edit *edit = protect->edit;
     const char *const ids[] = {database->reader.address_id, database->protect->address_id,
                                database->protect->name, database->id};
     int code = MU_TOOL_OK;

@@ -121,6 +121,13 @@ mu_database_choose_holder(struct mu_database *database)
     }
     takeover->holder = MU_FIND(node, takeover->nodes.items, takeover->nodes.count,
                                source ? mu_text_equal(node->name, source) : node->is_local);
+    if (!takeover->holder && database->protect->nodes) {
+        return mu_tool_reject(
+            database->tool, MU_TOOL_FAILED, "--nodes",
+            "--nodes omits node \"%s\", which has the current data; add that node, or %s",
+            source ? source : "localhost",
+            source ? "first move the primary" : "run the command on the node with the database");
+    }
     if (!takeover->holder || mu_field_text(takeover->holder->facts, "error")) {
         return mu_tool_fail(
             database->tool,

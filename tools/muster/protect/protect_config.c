@@ -7,7 +7,7 @@
 #include "base/limits.h"
 #include "crm/crm.h"
 #include "crm/edit.h"
-#include "model/advice.h"
+#include "doc/doc_query.h"
 #include "model/cib_request.h"
 #include "model/ip_params.h"
 #include "model/names.h"
@@ -16,7 +16,6 @@
 #include "model/unit_name.h"
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/config/initial_defaults.h"
-#include "tools/common/config/xml.h"
 #include "tools/muster/protect/protect.h"
 
 const char *
@@ -73,12 +72,63 @@ unit_name_make(struct mu_arena *arena, const char *type)
     return type && mu_unit_name_make(type, name, MU_NAME_SIZE_MAX) == 0 ? name : NULL;
 }
 
-static char *
-unit_stem(const struct mu_protect *protect)
+char *
+mu_protect_make_type(struct mu_arena *arena, const char *unit)
 {
-    const char *unit = protect->takeover.unit;
+    return mu_arena_strndup(arena, unit,
+                            strlen(unit) - (mu_takeover_is_trigger(unit) ? 0 : strlen(".service")));
+}
 
-    return mu_arena_strndup(&protect->tool->arena, unit, strlen(unit) - strlen(".service"));
+static const char *
+unit_id_make(const struct mu_protect *protect, const char *unit)
+{
+    return id_sanitize(mu_text_make(&protect->tool->arena, "%s-%s", protect->name, unit));
+}
+
+/* Returns whether "muster protect" gives the ID to a primitive of this type. */
+static bool
+is_member_id(const struct mu_protect *protect, const char *id, const char *type)
+{
+    const char *unit = unit_name_make(&protect->tool->arena, type);
+
+    return protect->name && unit &&
+           (mu_text_equal(id, protect->unit_id) || mu_text_equal(id, unit_id_make(protect, unit)));
+}
+
+const char *
+mu_protect_find_checked_id(const struct mu_protect *protect)
+{
+    const struct mu_takeover_unit *unit = mu_takeover_find_checked_unit(&protect->takeover);
+
+    return unit ? unit->id : protect->address_id;
+}
+
+/* Puts the configured units before the requested ones. */
+static void
+units_read(struct mu_protect *protect, const struct mu_doc_element *group)
+{
+    struct mu_takeover *takeover = &protect->takeover;
+    const struct mu_takeover requested = *takeover;
+
+    memset(&takeover->units, 0, sizeof(takeover->units));
+    MU_DOC_FOREACH_IN_TREE(one, group)
+    {
+        const char *id = mu_doc_get_or(one, "id", "");
+        const char *type = mu_doc_get(one, "type");
+
+        if (mu_doc_attribute_equals(one, "class", "systemd") && is_member_id(protect, id, type)) {
+            *mu_vec_add(takeover->arena, &takeover->units) =
+                (struct mu_takeover_unit){.name = unit_name_make(takeover->arena, type),
+                                          .id = mu_arena_strdup(takeover->arena, id)};
+        }
+    }
+    protect->old_checked_id = mu_protect_find_checked_id(protect);
+    mu_takeover_foreach_unit(unit, &requested)
+    {
+        mu_takeover_request_unit(takeover, unit->name);
+    }
+    takeover->is_unit_new =
+        MU_ANY(unit, takeover->units.items, takeover->units.count, unit->is_new);
 }
 
 /* Returns whether the option changes the value. */
@@ -134,12 +184,11 @@ mu_protect_read_group(struct mu_protect *protect, const struct mu_doc *cib)
     const struct mu_doc_element *group = mu_protect_find_object(cib, protect->name);
     const struct mu_doc_element *address = mu_protect_find_object(cib, protect->address_id);
     const struct mu_doc_element *unit = mu_protect_find_object(cib, protect->unit_id);
-    const char *old_unit = unit_name_make(takeover->arena, mu_doc_get(unit, "type"));
-    const char *stateless = mu_edit_get(cib, protect->name, MU_EDIT_META, "stateless");
-    bool was_stateless = false;
 
-    if ((group && (!mu_doc_is(group, "group") || !mu_doc_is(mu_doc_parent(group), "resources") ||
-                   (!address && !unit))) ||
+    units_read(protect, group);
+    if ((group &&
+         (!mu_doc_is(group, "group") || !mu_doc_is(mu_doc_parent(group), "resources") ||
+          (!address && MU_ALL(one, takeover->units.items, takeover->units.count, one->is_new)))) ||
         (address &&
          (mu_doc_parent(address) != group || !mu_doc_attribute_equals(address, "type", "ip"))) ||
         (unit &&
@@ -149,32 +198,15 @@ mu_protect_read_group(struct mu_protect *protect, const struct mu_doc *cib)
                               "create; specify another name, or use \"muster configure\"",
                               protect->name);
     }
-    takeover->is_unit_new = option_merge(protect, &takeover->unit, old_unit);
-    if (takeover->is_unit_new && old_unit) {
-        return mu_tool_fail(protect->tool,
-                            "group \"%s\" already protects unit \"%s\"; specify another address "
-                            "and name, or run \"muster unprotect %s\"",
-                            protect->name, old_unit, protect->name);
-    }
     address_read(protect, cib, protect->address_id);
-    check_read(protect, cib, unit ? protect->unit_id : protect->address_id);
-    if (stateless && mu_text_parse_bool(stateless, &was_stateless) == 0 && was_stateless) {
-        if (takeover->is_unit_new && !protect->is_stateless) {
-            return mu_tool_fail(protect->tool,
-                                "group \"%s\" is stateless; if two instances of unit \"%s\" can do "
-                                "no harm either, use --stateless",
-                                protect->name, takeover->unit);
-        }
-        protect->is_stateless = true;
-    }
+    check_read(protect, cib, protect->old_checked_id);
     return MU_TOOL_OK;
 }
 
 static bool
-manages_unit(const struct mu_protect *protect, const struct mu_config_resource *one)
+manages_unit(const struct mu_protect *protect, const struct mu_config_resource *one,
+             const char *unit)
 {
-    const char *unit = protect->takeover.unit;
-
     if (one->agent_class != MU_AGENT_OCF) {
         return mu_text_equal_or_null(unit_name_make(&protect->tool->arena, one->type), unit);
     }
@@ -197,8 +229,11 @@ claim_find(const struct mu_protect *protect, uint32_t index)
     const struct mu_config_resource *one = &context.config->resources[index];
     struct mu_params params;
 
-    if (takeover->unit && manages_unit(protect, one)) {
-        return takeover->unit;
+    mu_takeover_foreach_unit(unit, takeover)
+    {
+        if (manages_unit(protect, one, unit->name)) {
+            return unit->name;
+        }
     }
     if (!takeover->address ||
         (one->agent_class != MU_AGENT_FENCE && !mu_ip_params_is_address_type(one->type))) {
@@ -216,11 +251,55 @@ claim_find(const struct mu_protect *protect, uint32_t index)
 static int
 claim_refuse(const struct mu_protect *protect, const char *claim, const char *id)
 {
-    bool is_unit = claim == protect->takeover.unit;
+    bool is_unit = claim != protect->takeover.address;
 
     return mu_tool_reject(protect->tool, MU_TOOL_FAILED, is_unit ? "unit" : "--ip",
                           "%s %s is in use by resource \"%s\"; see \"muster configure show %s\"",
                           is_unit ? "unit" : "address", claim, id, id);
+}
+
+int
+mu_protect_name_units(struct mu_protect *protect)
+{
+    const struct mu_config *config = protect->snapshot->config;
+    const struct mu_takeover *takeover = &protect->takeover;
+    const struct mu_takeover_unit *units = takeover->units.items;
+
+    if (takeover->is_unit_new && !units[0].is_new &&
+        !MU_ANY(unit, units, takeover->units.count, !unit->is_new && unit->is_requested)) {
+        return mu_tool_fail(
+            protect->tool,
+            "group \"%s\" already protects unit \"%s\"; to extend the group, specify that unit too; otherwise, specify another address and name",
+            protect->name, units[0].name);
+    }
+    mu_takeover_foreach_unit(unit, takeover)
+    {
+        const struct mu_config_resource *other;
+
+        if (!unit->is_new) {
+            continue;
+        }
+        if (mu_takeover_is_essential_unit(unit->name)) {
+            return mu_tool_reject(
+                protect->tool, MU_TOOL_FAILED, "unit",
+                "cannot protect unit \"%s\": every node needs it; to fail over only "
+                "an address, omit the unit",
+                unit->name);
+        }
+        other =
+            MU_FIND(one, config->resources, config->resources_count,
+                    one->kind == MU_RESOURCE_PRIMITIVE && manages_unit(protect, one, unit->name));
+        if (other) {
+            return claim_refuse(protect, unit->name, other->id);
+        }
+        unit->id = unit == units ? protect->unit_id : unit_id_make(protect, unit->name);
+        if (mu_protect_find_object(protect->edit->doc, unit->id)) {
+            return mu_tool_reject(
+                protect->tool, MU_TOOL_FAILED, "--name",
+                "object \"%s\" already exists; delete it, or specify another --name", unit->id);
+        }
+    }
+    return MU_TOOL_OK;
 }
 
 int
@@ -241,9 +320,14 @@ const char *
 mu_protect_find_owner(const struct mu_protect *protect, const char *text)
 {
     const struct mu_config *config = protect->snapshot->config;
-    struct mu_protect other = *protect;
+    const char *unit = unit_name_make(&protect->tool->arena, text);
+    struct mu_protect other = {.tool = protect->tool,
+                               .snapshot = protect->snapshot,
+                               .takeover.arena = &protect->tool->arena};
 
-    other.takeover.unit = unit_name_make(other.takeover.arena, text);
+    if (unit) {
+        mu_takeover_request_unit(&other.takeover, unit);
+    }
     other.takeover.address = mu_protect_parse_address(other.takeover.arena, text);
     for (uint32_t i = 0; i < config->resources_count; i++) {
         const struct mu_config_resource *one = &config->resources[i];
@@ -252,7 +336,8 @@ mu_protect_find_owner(const struct mu_protect *protect, const char *text)
             continue;
         }
         mu_protect_set_name(&other, config->resources[one->parent].id);
-        if ((mu_text_equal(one->id, other.unit_id) || mu_text_equal(one->id, other.address_id)) &&
+        if ((is_member_id(&other, one->id, one->type) ||
+             mu_text_equal(one->id, other.address_id)) &&
             (mu_text_equal(one->id, text) || claim_find(&other, i))) {
             return other.name;
         }
@@ -269,20 +354,21 @@ mu_protect_find_group(struct mu_protect *protect, const struct mu_doc *cib)
     for (uint32_t i = 0; i < config->resources_count; i++) {
         const struct mu_config_resource *one = &config->resources[i];
         const char *claim = one->kind == MU_RESOURCE_PRIMITIVE ? claim_find(protect, i) : NULL;
-        bool is_unit = claim == takeover->unit;
+        bool is_unit = claim != takeover->address;
 
         if (claim && !protect->name && one->parent != MU_CONFIG_NONE) {
             mu_protect_set_name(protect, config->resources[one->parent].id);
         }
-        if (claim &&
-            !mu_text_equal_or_null(one->id, is_unit ? protect->unit_id : protect->address_id)) {
+        if (claim && !(is_unit ? is_member_id(protect, one->id, one->type)
+                               : mu_text_equal_or_null(one->id, protect->address_id))) {
             return claim_refuse(protect, claim, one->id);
         }
     }
     if (!protect->name) {
+        const char *unit = takeover->units.count > 0 ? takeover->units.items[0].name : NULL;
         const char *name = id_sanitize(
-            takeover->unit ? unit_stem(protect)
-                           : mu_text_make(takeover->arena, "vip-%s", takeover->address));
+            unit ? mu_arena_strndup(takeover->arena, unit, (size_t)(strrchr(unit, '.') - unit))
+                 : mu_text_make(takeover->arena, "vip-%s", takeover->address));
 
         mu_protect_set_name(
             protect, mu_text_is_id(name) ? name : mu_text_make(takeover->arena, "unit-%s", name));
@@ -315,150 +401,25 @@ mu_protect_apply_crm(struct mu_cib_edit *edit, const char *format, ...)
     return MU_TOOL_OK;
 }
 
-/* Without a configured timeout, the agent runner follows the unit's own, also when they change. */
-static const char *
-timeouts_format(const struct mu_protect *protect, const struct mu_doc *cib)
+int
+mu_protect_write_value(struct mu_cib_edit *edit, const char *id, struct mu_edit_value value)
 {
-    int64_t start_ms = mu_takeover_find_longest_ms(&protect->takeover, "start_ms");
-    int64_t stop_ms = mu_takeover_find_longest_ms(&protect->takeover, "stop_ms");
-
-    if (mu_params_unit_advice_ms(start_ms, stop_ms) <= MU_ADVICE_MS_MAX &&
-        !mu_xml_search(mu_cib_request_find_section(cib, "op_defaults"), "nvpair", "name",
-                       "timeout")) {
-        return "";
-    }
-    return mu_text_make(
-        &protect->tool->arena, "timeout=%llds op start timeout=%llds op stop timeout=%llds",
-        (long long)(mu_params_unit_advice_ms(start_ms, stop_ms) / 1000),
-        (long long)((start_ms ? mu_params_unit_advice_ms(start_ms, 0) : MU_ADVICE_MS_MAX) / 1000),
-        (long long)((stop_ms ? mu_params_unit_advice_ms(0, stop_ms) : MU_ADVICE_MS_MAX) / 1000));
-}
-
-static int
-members_create(const struct mu_protect *protect, struct mu_cib_edit *edit)
-{
-    const char *name = protect->name;
-    bool adds_address =
-        protect->takeover.address && !mu_protect_find_object(edit->doc, protect->address_id);
-    bool adds_unit = protect->takeover.unit && !mu_protect_find_object(edit->doc, protect->unit_id);
-    struct mu_text_buffer text;
-
-    mu_text_buffer_init(&text, &edit->tool->arena);
-    if (adds_address) {
-        mu_text_buffer_add(&text,
-                           "primitive %s ocf:muster:ip params ip=%s op monitor interval=5s\n",
-                           protect->address_id, protect->takeover.address);
-    }
-    if (adds_unit) {
-        mu_text_buffer_add(&text, "primitive %s systemd:%s op monitor interval=10s %s\n",
-                           protect->unit_id, unit_stem(protect),
-                           timeouts_format(protect, edit->doc));
-    }
-    if (!mu_protect_find_object(edit->doc, name)) {
-        mu_text_buffer_add(&text,
-                           "group %s %s %s meta resource-stickiness=100 migration-threshold=3 "
-                           "failure-backoff=10s\n",
-                           name, adds_address ? protect->address_id : "",
-                           adds_unit ? protect->unit_id : "");
-        if (!protect->snapshot->config->options.symmetric_cluster) {
-            mu_text_buffer_add(&text, "location %s-anywhere %s rule 0: defined #uname\n", name,
-                               name);
-        }
-    } else if (adds_address) {
-        mu_text_buffer_add(&text, "modgroup %s add %s before %s\n", name, protect->address_id,
-                           protect->unit_id);
-    } else if (adds_unit) {
-        mu_text_buffer_add(&text, "modgroup %s add %s\n", name, protect->unit_id);
-    }
-    return text.length > 0 ? mu_protect_apply_crm(edit, "%s", text.data) : MU_TOOL_OK;
-}
-
-static int
-attributes_write(const struct mu_protect *protect, struct mu_cib_edit *edit)
-{
-    const struct mu_takeover *takeover = &protect->takeover;
-    bool is_enabled =
-        MU_ANY(node, takeover->nodes.items, takeover->nodes.count, mu_takeover_is_enabled(node));
-    const struct {
-        const char *id; /* Null: keep the value. */
-        struct mu_edit_value value;
-    } rows[] = {
-        {takeover->is_address_new ? protect->address_id : NULL,
-         {MU_EDIT_PARAMS, "ip", takeover->address}},
-        {protect->address_id, {MU_EDIT_PARAMS, "cidr_netmask", protect->prefix}},
-        {protect->address_id, {MU_EDIT_PARAMS, "nic", protect->nic}},
-        {protect->address_id, {MU_EDIT_PARAMS, "gateway", protect->gateway}},
-        {takeover->is_unit_new ? protect->address_id : NULL, {MU_EDIT_META, "health-check", NULL}},
-        {takeover->unit ? protect->unit_id : protect->address_id,
-         {MU_EDIT_META, "health-check", protect->check}},
-        {takeover->is_unit_new ? protect->address_id : NULL,
-         {MU_EDIT_META, "health-check-text", NULL}},
-        {takeover->unit ? protect->unit_id : protect->address_id,
-         {MU_EDIT_META, "health-check-text", protect->check_text}},
-        {is_enabled ? protect->unit_id : NULL, {MU_EDIT_META, MU_PROTECT_WAS_ENABLED, "true"}},
-        {protect->is_stateless ? protect->name : NULL, {MU_EDIT_META, "stateless", "true"}},
-    };
-    struct mu_report report;
-
-    mu_report_init(&report, takeover->arena);
-    for (size_t i = 0; i < MU_COUNT(rows); i++) {
-        const struct mu_edit_value *value = &rows[i].value;
-
-        if (rows[i].id &&
-            !mu_text_equal_or_null(mu_edit_get(edit->doc, rows[i].id, value->set, value->name),
-                                   value->value) &&
-            mu_edit_resource(edit->doc, rows[i].id, value, &report) < 0) {
-            mu_diagnostic_report(edit->tool, NULL, "", &report, true);
-            return MU_TOOL_FAILED;
-        }
-    }
-    return MU_TOOL_OK;
-}
-
-/* Adding an address again cannot repair the service that its check tests, so the address moves at
- * once. These options come and go with that check; an administrator's values stay. */
-static int
-address_recovery_write(const struct mu_protect *protect, struct mu_cib_edit *edit)
-{
-    static const struct mu_edit_value values[] = {{MU_EDIT_META, "migration-threshold", "1"},
-                                                  {MU_EDIT_META, "health-check-grace", "2s"}};
-    const char *id = protect->address_id;
-    bool had_check = mu_edit_get(edit->doc, id, MU_EDIT_META, "health-check") != NULL;
-    bool has_check = protect->takeover.unit ? had_check && !protect->takeover.is_unit_new
-                                            : protect->check != NULL;
     struct mu_report report;
 
     mu_report_init(&report, &edit->tool->arena);
-    for (size_t i = 0; had_check != has_check && i < MU_COUNT(values); i++) {
-        const struct mu_edit_value value = {MU_EDIT_META, values[i].name,
-                                            has_check ? values[i].value : NULL};
-
-        if (mu_text_equal_or_null(mu_edit_get(edit->doc, id, MU_EDIT_META, value.name),
-                                  had_check ? values[i].value : NULL) &&
-            mu_edit_resource(edit->doc, id, &value, &report) < 0) {
-            mu_diagnostic_report(edit->tool, NULL, "", &report, true);
-            return MU_TOOL_FAILED;
-        }
+    if (!mu_text_equal_or_null(mu_edit_get(edit->doc, id, value.set, value.name), value.value) &&
+        mu_edit_resource(edit->doc, id, &value, &report) < 0) {
+        mu_diagnostic_report(edit->tool, NULL, "", &report, true);
+        return MU_TOOL_FAILED;
     }
     return MU_TOOL_OK;
-}
-
-int
-mu_protect_write_group(struct mu_cib_edit *edit, void *context)
-{
-    const struct mu_protect *protect = context;
-    int code = members_create(protect, edit);
-
-    code = code ? code : address_recovery_write(protect, edit);
-    code = code ? code : attributes_write(protect, edit);
-    return code ? code : mu_protect_write_exclusions(edit, protect);
 }
 
 int
 mu_protect_write_exclusions(struct mu_cib_edit *edit, const struct mu_protect *protect)
 {
     struct mu_tool_voice voice;
-    int code = MU_TOOL_OK;
+    int code = mu_protect_write_limit(edit, protect, protect->name);
 
     for (size_t i = 0; !code && i < protect->takeover.nodes.count; i++) {
         const struct mu_takeover_node *node = &protect->takeover.nodes.items[i];

@@ -26,6 +26,21 @@
 
 enum { STEP_MS = 60000, SETUP_MS = 660000, PAUSE_MIN_MS = 30, PAUSE_MAX_MS = 1000 };
 
+/* The nodes of a step, and its unit. Each member is optional. */
+struct scope {
+    mu_protect_filter *filter;
+    const struct mu_takeover_unit *unit;
+    mu_protect_unit_filter *unit_filter;
+};
+
+static bool
+is_in_scope(const struct mu_takeover *takeover, struct scope scope,
+            const struct mu_takeover_node *node)
+{
+    return (!scope.filter || scope.filter(takeover, node)) &&
+           (!scope.unit_filter || scope.unit_filter(takeover, scope.unit, node));
+}
+
 bool
 mu_protect_is_holder(const struct mu_takeover *takeover, const struct mu_takeover_node *node)
 {
@@ -62,11 +77,13 @@ mu_protect_run_command(struct mu_protect *protect, mu_cib_edit_change *run)
     tool->draft = NULL;
     protect->replies = json_array();
     protect->steps = json_array();
+    protect->edit = &edit;
     code = mu_cib_edit_open(tool, true, &edit);
     code = code ? code : cluster_check(protect);
     code = code ? code : run(&edit, protect);
     json_decref(protect->replies);
     json_decref(protect->steps);
+    protect->edit = NULL;
     tool->draft = draft;
     return code;
 }
@@ -79,7 +96,7 @@ mu_protect_keep_json(struct mu_protect *protect, json_t *value)
 }
 
 static json_t *
-task_make(struct mu_protect *protect, const char *step)
+task_make(struct mu_protect *protect, const char *step, const struct mu_takeover_unit *unit)
 {
     const struct mu_takeover *takeover = &protect->takeover;
     const char *id = mu_text_make(takeover->arena, "protect-%d-%lld", (int)getpid(),
@@ -88,16 +105,17 @@ task_make(struct mu_protect *protect, const char *step)
     json_t *check = json_pack("{s:s*, s:s*, s:s*, s:s*, s:I}", "target", health->target, "address",
                               health->address, "ca", health->ca, "text", health->text, "timeout_ms",
                               (json_int_t)health->timeout_ms);
-    int64_t timeout_ms =
-        STEP_MS + mu_params_unit_advice_ms(0, mu_takeover_find_longest_ms(takeover, "stop_ms"));
+    int64_t timeout_ms = STEP_MS + mu_params_unit_advice_ms(
+                                       0, unit ? mu_takeover_find_longest_ms(unit, "stop_ms") : 0);
 
     return mu_protect_keep_json(
-        protect, json_pack("{s:s, s:s*, s:s, s:s*, s:s, s:o, s:I, s:{s:s*, s:s*, s:s*, s:s*}}",
-                           "id", id, "step", step, "class", "systemd", "type", takeover->unit,
-                           "resource", takeover->unit ? protect->unit_id : protect->address_id,
-                           "check", check, "timeout_ms", (json_int_t)timeout_ms, "params", "ip",
-                           takeover->address, "cidr_netmask", protect->prefix, "nic", protect->nic,
-                           "gateway", protect->gateway));
+        protect,
+        json_pack("{s:s, s:s*, s:s, s:s*, s:s*, s:o, s:I, s:{s:s*, s:s*, s:s*, s:s*}}", "id", id,
+                  "step", step, "class", "systemd", "type", unit ? unit->name : NULL, "resource",
+                  unit ? unit->id : mu_protect_find_checked_id(protect), "check", check,
+                  "timeout_ms", (json_int_t)timeout_ms, "params", "ip", takeover->address,
+                  "cidr_netmask", protect->prefix, "nic", protect->nic, "gateway",
+                  protect->gateway));
 }
 
 /* Starts the task, or polls it if 'replies' has an entry for the node. */
@@ -113,8 +131,6 @@ node_ask(struct mu_protect *protect, const struct mu_takeover_node *node, json_t
     int code;
 
     mu_field_set(task, "node", json_string(node->name));
-    mu_field_set(task, "managed", json_boolean(!protect->takeover.is_unit_new));
-    mu_field_set(task, "active", json_boolean(mu_takeover_is_running(node)));
     text = json_dumps(json_object_get(replies, node->name) ? poll_task : task, JSON_COMPACT);
     query.text = text ? text : "{}";
     (void)mu_text_format(query.node, sizeof(query.node), "%s", node->name);
@@ -134,7 +150,7 @@ node_ask(struct mu_protect *protect, const struct mu_takeover_node *node, json_t
 
 /* Fills 'replies' by node name. Each node ends its task at the task's deadline. */
 static int
-task_run(struct mu_protect *protect, json_t *task, mu_protect_filter *filter, json_t *replies)
+task_run(struct mu_protect *protect, json_t *task, struct scope scope, json_t *replies)
 {
     for (int pause_ms = PAUSE_MIN_MS;; pause_ms += pause_ms < PAUSE_MAX_MS ? pause_ms / 3 : 0) {
         bool is_running = false;
@@ -145,10 +161,13 @@ task_run(struct mu_protect *protect, json_t *task, mu_protect_filter *filter, js
             int code;
 
             if (json_object_get(node->facts, "error") ||
-                (filter && !filter(&protect->takeover, node)) ||
+                !is_in_scope(&protect->takeover, scope, node) ||
                 (last && !mu_field_is_true(last, "running"))) {
                 continue;
             }
+            mu_field_set(task, "managed", json_boolean(scope.unit && !scope.unit->is_new));
+            mu_field_set(task, "active",
+                         json_boolean(scope.unit && mu_takeover_is_running(scope.unit, node)));
             code = node_ask(protect, node, task, replies);
             if (code) {
                 return code;
@@ -166,20 +185,18 @@ int
 mu_protect_collect_step(struct mu_protect *protect, const char *step, mu_protect_filter *filter,
                         json_t *replies)
 {
-    json_t *task = task_make(protect, step);
+    json_t *task = task_make(protect, step, NULL);
 
     if (mu_text_equal(step, "setup")) {
         mu_field_set(task, "setup", json_incref(protect->setup));
         mu_field_set(task, "timeout_ms", json_integer(SETUP_MS));
     }
-    return task_run(protect, task, filter, replies);
+    return task_run(protect, task, (struct scope){.filter = filter}, replies);
 }
 
-int
-mu_protect_run_step(struct mu_protect *protect, const char *step, mu_protect_filter *filter)
+static int
+errors_report(const struct mu_protect *protect, json_t *replies, int code)
 {
-    json_auto_t *replies = json_object();
-    int code = mu_protect_collect_step(protect, step, filter, replies);
     const char *node;
     json_t *reply;
 
@@ -191,6 +208,25 @@ mu_protect_run_step(struct mu_protect *protect, const char *step, mu_protect_fil
         }
     }
     return code;
+}
+
+int
+mu_protect_run_step(struct mu_protect *protect, const char *step, mu_protect_filter *filter)
+{
+    json_auto_t *replies = json_object();
+
+    return errors_report(protect, replies, mu_protect_collect_step(protect, step, filter, replies));
+}
+
+int
+mu_protect_run_unit_step(struct mu_protect *protect, const char *step,
+                         const struct mu_takeover_unit *unit, mu_protect_unit_filter *filter)
+{
+    json_auto_t *replies = json_object();
+    int code = task_run(protect, task_make(protect, step, unit), (struct scope){NULL, unit, filter},
+                        replies);
+
+    return errors_report(protect, replies, code);
 }
 
 static bool
@@ -210,7 +246,7 @@ nodes_list(struct mu_protect *protect, const struct mu_doc *cib, const json_t *s
     const struct mu_plan *plan = mu_sched_plan(takeover->arena, snapshot, 0);
     /* A repeated command must not stop an instance that an administrator is working on. */
     const bool is_unmanaged =
-        takeover->unit && !takeover->is_unit_new && !takeover->is_address_new &&
+        takeover->units.count > 0 && !takeover->is_unit_new && !takeover->is_address_new &&
         json_is_false(json_object_get(mu_live_resource(status, protect->unit_id), "managed"));
 
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
@@ -230,7 +266,10 @@ nodes_list(struct mu_protect *protect, const struct mu_doc *cib, const json_t *s
             .is_standby = state->is_standby,
             .is_in_maintenance = is_unmanaged || state->is_in_maintenance ||
                                  snapshot->config->options.maintenance_mode,
-            .lacked_unit = is_recorded_as_missing(&snapshot->status->nodes[i], protect->unit_id),
+            .lacked_unit =
+                is_recorded_as_missing(&snapshot->status->nodes[i], protect->unit_id) ||
+                MU_ANY(unit, takeover->units.items, takeover->units.count,
+                       unit->id && is_recorded_as_missing(&snapshot->status->nodes[i], unit->id)),
             .is_banned = mu_doc_find(mu_doc_root(cib), mu_protect_make_ban_id(protect, name))};
     }
 }
@@ -241,54 +280,78 @@ mu_protect_examine_nodes(struct mu_protect *protect, const struct mu_doc *cib)
     struct mu_takeover *takeover = &protect->takeover;
     json_t *replies = mu_protect_keep_json(protect, json_object());
     json_auto_t *status = NULL;
-    const char *places;
     int code = mu_live_status(protect->tool, &status);
 
     if (code) {
         return code;
     }
     nodes_list(protect, cib, status);
-    places = mu_live_places(protect->tool, status, protect->name);
-    code = task_run(protect, task_make(protect, "inspect"), NULL, replies);
+    protect->places = mu_live_places(protect->tool, status, protect->name);
+    code = mu_protect_limit_nodes(protect, cib);
+    code = code ? code : mu_protect_collect_step(protect, "inspect", NULL, replies);
     for (size_t i = 0; i < takeover->nodes.count; i++) {
         struct mu_takeover_node *node = &takeover->nodes.items[i];
 
         node->facts = node->facts ? node->facts : json_object_get(replies, node->name);
-        if (mu_live_has_place(places, node->name)) {
+        if (mu_live_has_place(protect->places, node->name)) {
             takeover->holder = node;
         }
     }
     return code;
 }
 
-static bool
-is_reference(const struct mu_takeover *takeover, const struct mu_takeover_node *node)
+int
+mu_protect_examine_unit(struct mu_protect *protect, struct mu_takeover_unit *unit)
 {
-    return node == takeover->holder && mu_takeover_is_running(node);
+    json_t *replies = mu_protect_keep_json(protect, json_object());
+    json_t *task = task_make(protect, "inspect", unit);
+    int code;
+
+    (void)json_object_del(task, "params");
+    code = task_run(protect, task, (struct scope){.unit = unit}, replies);
+    unit->facts = mu_protect_keep_json(protect, json_object());
+    for (size_t i = 0; i < protect->takeover.nodes.count; i++) {
+        struct mu_takeover_node *node = &protect->takeover.nodes.items[i];
+        json_t *reply = json_object_get(replies, node->name);
+
+        mu_field_set(unit->facts, node->name, json_incref(json_object_get(reply, "unit")));
+        if (json_object_get(reply, "error")) {
+            node->facts = reply;
+        }
+    }
+    return code;
+}
+
+static bool
+is_reference(const struct mu_takeover *takeover, const struct mu_takeover_unit *unit,
+             const struct mu_takeover_node *node)
+{
+    return node == takeover->holder && mu_takeover_is_running(unit, node);
 }
 
 /* Once the cluster manages the unit, "muster drill" compares the nodes that are not excluded. */
 static bool
-is_compared(const struct mu_takeover *takeover, const struct mu_takeover_node *node)
+is_compared(const struct mu_takeover *takeover, const struct mu_takeover_unit *unit,
+            const struct mu_takeover_node *node)
 {
-    return !node->fault && !is_reference(takeover, node) &&
-           (takeover->is_unit_new || node->is_banned || node->lacked_unit);
+    return !node->fault && !is_reference(takeover, unit, node) &&
+           (unit->is_new || node->was_outside || node->is_banned || node->lacked_unit);
 }
 
 int
-mu_protect_compare_nodes(struct mu_protect *protect)
+mu_protect_compare_nodes(struct mu_protect *protect, const struct mu_takeover_unit *unit)
 {
     struct mu_takeover *takeover = &protect->takeover;
     json_auto_t *replies = json_object();
-    json_t *task = task_make(protect, NULL);
-    int code = task_run(protect, task, is_reference, replies);
+    json_t *task = task_make(protect, NULL, unit);
+    int code = task_run(protect, task, (struct scope){NULL, unit, is_reference}, replies);
     json_t *reference =
         takeover->holder
             ? json_object_get(json_object_get(replies, takeover->holder->name), "inventory")
             : NULL;
 
     mu_field_set(task, "wanted", mu_drill_collect_list_subjects(reference));
-    code = code ? code : task_run(protect, task, is_compared, replies);
+    code = code ? code : task_run(protect, task, (struct scope){NULL, unit, is_compared}, replies);
     for (size_t i = 0; !code && i < takeover->nodes.count; i++) {
         struct mu_takeover_node *node = &takeover->nodes.items[i];
         const json_t *reply = json_object_get(replies, node->name);
@@ -297,17 +360,16 @@ mu_protect_compare_nodes(struct mu_protect *protect)
             mu_takeover_add_finding(takeover, MU_TAKEOVER_FORCIBLE, NULL,
                                     "cannot examine node \"%s\": %s; try again, or use --force",
                                     node->name, mu_field_text(reply, "error"));
-        } else if (reply && is_compared(takeover, node)) {
-            mu_takeover_review_inventory(takeover, node, json_object_get(reply, "inventory"),
+        } else if (reply && is_compared(takeover, unit, node)) {
+            mu_takeover_review_inventory(takeover, node, unit, json_object_get(reply, "inventory"),
                                          reference);
         }
     }
     return code;
 }
 
-void
-mu_protect_announce_step(struct mu_protect *protect, const char *step, mu_protect_filter *filter,
-                         const char *text)
+static void
+step_announce(struct mu_protect *protect, const char *step, struct scope scope, const char *text)
 {
     json_auto_t *nodes = json_array();
     struct mu_text_buffer line;
@@ -316,7 +378,7 @@ mu_protect_announce_step(struct mu_protect *protect, const char *step, mu_protec
     for (size_t i = 0; i < protect->takeover.nodes.count; i++) {
         const struct mu_takeover_node *node = &protect->takeover.nodes.items[i];
 
-        if (filter(&protect->takeover, node)) {
+        if (is_in_scope(&protect->takeover, scope, node)) {
             mu_text_buffer_add(&line, "%s%s", line.length > 0 ? ", " : "", node->name);
             (void)json_array_append_new(nodes, json_string(node->name));
         }
@@ -325,6 +387,24 @@ mu_protect_announce_step(struct mu_protect *protect, const char *step, mu_protec
         mu_text_buffer_add(&line, ": %s", text);
         (void)json_array_append_new(protect->steps, json_pack("{s:s, s:O, s:s}", "step", step,
                                                               "nodes", nodes, "text", line.data));
+    }
+}
+
+void
+mu_protect_announce_step(struct mu_protect *protect, const char *step, mu_protect_filter *filter,
+                         const char *text)
+{
+    step_announce(protect, step, (struct scope){.filter = filter}, text);
+}
+
+void
+mu_protect_announce_units(struct mu_protect *protect, const char *step,
+                          mu_protect_unit_filter *filter, const char *verb, const char *rest)
+{
+    mu_takeover_foreach_unit(unit, &protect->takeover)
+    {
+        step_announce(protect, step, (struct scope){NULL, unit, filter},
+                      mu_text_make(&protect->tool->arena, "%s %s%s", verb, unit->name, rest));
     }
 }
 

@@ -9,7 +9,7 @@ import {fieldOf} from "../core/rejection.js";
 import {state} from "../core/state.js";
 import {button, heading, linkButton} from "../core/widgets.js";
 
-const TEXTS = ["unit", "ip", "gateway", "nic", "name"];
+const TEXTS = ["ip", "nodes", "gateway", "nic", "name"];
 const UNIT_TEXTS = ["check", "check-text"];
 const DATABASE_TEXTS = ["read-ip", "mode", "without-standby", "max-lag", "pgdata"];
 
@@ -32,16 +32,18 @@ export default function open() {
     const names = [...TEXTS, ...(isDatabase(values) ? DATABASE_TEXTS : UNIT_TEXTS)];
     const stateless = Boolean(values.stateless) && !isDatabase(values);
     const fields = Object.fromEntries(names.map(name => [name, values[name]?.trim() || null]));
-    const subject = fields.unit ?? fields.ip ?? fields.name;
+    const units = values.unit?.match(/[^\s,]+/g) ?? [];
+    const subject = units.join(" ") || fields.ip || fields.name;
     if (!subject) return form.reject("specify a unit, an address, or both", "unit");
-    const result = await propose(`Protect ${subject}`, {do: "protect", ...fields, stateless},
+    const result = await propose(`Protect ${subject}`, {do: "protect", units, ...fields, stateless},
       {message: `protect ${subject}`, describe, onRejected: error => form.reject(error.message, fieldOf(error)?.toLowerCase())});
     goAfter(result, "resource", result?.answer?.name);
   };
 
   const drawUnitFields = () => [
-    form.field("check", "Health check", {help: "Such as http://localhost/, tcp://localhost:25 or a command with an " +
-      "absolute path. Without a check, a service that hangs is not detected."}),
+    form.field("check", "Health check", {help: "Such as http://192.0.2.10/, tcp://192.0.2.10:25 or a command with an " +
+      "absolute path. Use the virtual address, so that another node also tests it. " +
+      "Without a check, a service that hangs is not detected."}),
     form.field("check-text", "Expected text", {help: "An HTTP check fails unless the page contains this text."}),
     form.field("stateless", "Stateless", {type: "checkbox",
       help: "Fail over without fencing or a third voter. If the network splits, the service can run on both sides."}),
@@ -59,14 +61,16 @@ export default function open() {
   ];
 
   const drawForm = () => form.draw({submit: "Preview", onSubmit, controls: linkButton("Cancel", "resources")},
-    form.field("unit", "Systemd unit", {help: "Such as nginx. It must be installed on every node. One running instance " +
+    form.field("unit", "Systemd units", {help: "Such as nginx, or several in the order of their start: mariadb apache2. " +
+      "Their sockets and timers are included. One running instance " +
       "is taken over without a restart; the others are stopped. Enter postgresql to replicate the database of this node."}),
     form.field("ip", "Virtual IP address", {help: "An unused address that moves with the service, such as 192.0.2.10."}),
+    form.field("nodes", "Limit to nodes", {placeholder: "as configured, or all", help: "Such as node1, node2. The other nodes are not changed."}),
     isDatabase(form.values) ? drawDatabaseFields() : drawUnitFields(),
     el("div", {class: "job-fields"},
       form.field("gateway", "Gateway", {suggestions: ["auto"], help: "The address leaves a node that cannot reach it."}),
       form.field("nic", "Interface", {placeholder: "that of the subnet"}),
-      form.field("name", "Name", {placeholder: "that of the unit"})));
+      form.field("name", "Name", {placeholder: "that of the first unit"})));
 
   return () => [heading("Protect a service"), el("section", {class: "card job-form"},
     may("new-resource") ? drawForm()

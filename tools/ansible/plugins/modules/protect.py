@@ -13,7 +13,12 @@ author: Muster developers
 extends_documentation_fragment: muster.cluster.change
 options:
   unit: {type: str, description: "The systemd service, or C(postgresql) for a replicated database."}
-  name: {type: str, description: The name of the group. The default is that of the unit.}
+  units:
+    description: Several units that move together, in the order of their start. They follow I(unit).
+    type: list
+    elements: str
+  nodes: {type: list, elements: str, description: "The only nodes to use, or C(all)."}
+  name: {type: str, description: The name of the group. The default is that of the first unit.}
   state:
     description:
       - C(absent) returns the group I(name) to systemd. The options that describe the service then
@@ -64,11 +69,13 @@ def main() -> None:
     module = MusterModule(
         {"state": {"choices": ["present", "absent"], "default": "present"}, "check": {"no_log": True},
          **{name: {} for name in ("unit", "reason", "timeout", *VALUES)},
+         **{name: {"type": "list", "elements": "str"} for name in ("units", "nodes")},
          **{name: {"type": "bool", "default": False} for name in FLAGS}},
         required_if=[("state", "absent", ["name"])])
     check, unit, name = module.take_private("check"), module.params["unit"], module.params["name"]
     if module.params["state"] == "present":
-        arguments = ["protect", "--yes", *([unit] if unit else []), *module.format_options(*VALUES, *FLAGS)]
+        units = ([unit] if unit else []) + (module.params["units"] or [])
+        arguments = ["protect", "--yes", *units, *module.format_options("nodes", *VALUES, *FLAGS)]
         module.change_cluster(arguments + ([] if check is None else [f"--check={check}"]), is_private=True)
     elif any(one["id"] == name for one in module.require(module.read_status())["resources"]):
         module.change_cluster(["unprotect", "--yes", name, *module.format_options("force")])

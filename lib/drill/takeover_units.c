@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Determines which units belong to a protected service, and their order. */
+
+#include "base/array.h"
+#include "drill/json.h"
+#include "drill/takeover.h"
+#include "model/names.h"
+
+const json_t *
+mu_takeover_get_facts(const struct mu_takeover_unit *unit, const struct mu_takeover_node *node)
+{
+    return node ? json_object_get(unit->facts, node->name) : NULL;
+}
+
+bool
+mu_takeover_is_running(const struct mu_takeover_unit *unit, const struct mu_takeover_node *node)
+{
+    return mu_names_is_among(mu_drill_get_text(mu_takeover_get_facts(unit, node), "ActiveState"),
+                             "active reloading refreshing");
+}
+
+bool
+mu_takeover_is_enabled(const struct mu_takeover_unit *unit, const struct mu_takeover_node *node)
+{
+    return mu_field_is_true(mu_takeover_get_facts(unit, node), "enabled");
+}
+
+bool
+mu_takeover_runs_any_unit(const struct mu_takeover *takeover, const struct mu_takeover_node *node)
+{
+    return MU_ANY(unit, takeover->units.items, takeover->units.count,
+                  mu_takeover_is_running(unit, node));
+}
+
+static bool
+has_suffix(const char *name, const char *suffixes)
+{
+    const char *dot = strrchr(name, '.');
+
+    return dot && mu_names_is_among(dot, suffixes);
+}
+
+bool
+mu_takeover_is_trigger(const char *name)
+{
+    return has_suffix(name, ".socket .timer .path");
+}
+
+struct mu_takeover_unit *
+mu_takeover_find_unit(const struct mu_takeover *takeover, const char *name)
+{
+    return MU_FIND(unit, takeover->units.items, takeover->units.count,
+                   mu_text_equal(unit->name, name));
+}
+
+void
+mu_takeover_request_unit(struct mu_takeover *takeover, const char *name)
+{
+    struct mu_takeover_unit *unit = mu_takeover_find_unit(takeover, name);
+
+    if (!unit) {
+        unit = mu_vec_add(takeover->arena, &takeover->units);
+        *unit = (struct mu_takeover_unit){.name = name, .is_new = true};
+    }
+    unit->is_requested = true;
+}
+
+void
+mu_takeover_add_companions(struct mu_takeover *takeover, size_t index)
+{
+    const struct mu_takeover_unit unit = takeover->units.items[index];
+    const bool is_socket = has_suffix(unit.name, ".socket");
+
+    for (size_t i = 0; unit.is_new && i < takeover->nodes.count; i++) {
+        const json_t *facts = mu_takeover_get_facts(&unit, &takeover->nodes.items[i]);
+        const char *service = mu_drill_get_text(facts, "Triggers");
+        char *names = mu_text_make(
+            takeover->arena, "%s %s %s", mu_drill_get_text(facts, "TriggeredBy"),
+            mu_drill_get_text(facts, "ConsistsOf"), mu_drill_get_text(facts, "BoundBy"));
+
+        /* With Accept=yes, each connection has an instance of its own. */
+        if (is_socket && *service && mu_drill_field_equals(facts, "Accept", "no")) {
+            mu_takeover_request_unit(takeover, service);
+        }
+        for (const char *name; (name = strsep(&names, " "));) {
+            if (mu_takeover_is_trigger(name)) {
+                mu_takeover_request_unit(takeover, name);
+            }
+        }
+    }
+}
+
+/* Returns whether a property of the unit includes 'value' on any node. */
+static bool
+has_value(const struct mu_takeover *takeover, const struct mu_takeover_unit *unit,
+          const char *property, const char *value)
+{
+    return MU_ANY(
+        node, takeover->nodes.items, takeover->nodes.count,
+        mu_names_is_among(value, mu_drill_get_text(mu_takeover_get_facts(unit, node), property)));
+}
+
+static bool
+is_used(const struct mu_takeover *takeover, const struct mu_takeover_unit *unit)
+{
+    return !unit->is_new || !mu_takeover_is_trigger(unit->name) ||
+           MU_ANY(node, takeover->nodes.items, takeover->nodes.count,
+                  mu_takeover_is_running(unit, node) || mu_takeover_is_enabled(unit, node));
+}
+
+/* A job exits when it is done, which the cluster would treat as a failure. A timer's service can be
+ * of any type, and is a job unless it also starts at boot. */
+static bool
+is_job(const struct mu_takeover *takeover, const struct mu_takeover_unit *unit)
+{
+    const bool is_oneshot = has_value(takeover, unit, "Type", "oneshot");
+    const bool is_enabled = MU_ANY(node, takeover->nodes.items, takeover->nodes.count,
+                                   mu_takeover_is_enabled(unit, node));
+
+    return unit->is_new && !has_value(takeover, unit, "RemainAfterExit", "yes") &&
+           MU_ANY(trigger, takeover->units.items, takeover->units.count,
+                  has_value(takeover, unit, "TriggeredBy", trigger->name) &&
+                      (is_oneshot || (!is_enabled && !has_suffix(trigger->name, ".socket"))));
+}
+
+void
+mu_takeover_prune_units(struct mu_takeover *takeover, size_t named_count)
+{
+    struct mu_takeover_unit *units = takeover->units.items;
+
+    MU_KEEP_IF(unit, units, takeover->units.count,
+               unit < units + named_count || is_used(takeover, unit));
+    MU_KEEP_IF(unit, units, takeover->units.count, !is_job(takeover, unit));
+    takeover->is_unit_new = MU_ANY(unit, units, takeover->units.count, unit->is_new);
+}
+
+static bool
+must_precede(const struct mu_takeover *takeover, const struct mu_takeover_unit *first,
+             const struct mu_takeover_unit *then)
+{
+    if (!first->is_new && !then->is_new) {
+        return first < then;
+    }
+    /* A job usually needs the services, and a timer must not start one that is being stopped. */
+    if (has_suffix(first->name, ".timer .path") != has_suffix(then->name, ".timer .path")) {
+        return has_suffix(then->name, ".timer .path");
+    }
+    return has_value(takeover, first, "Before", then->name) ||
+           has_value(takeover, then, "After", first->name);
+}
+
+void
+mu_takeover_sort_units(struct mu_takeover *takeover)
+{
+    struct mu_takeover_unit *rest = takeover->units.items;
+
+    for (size_t count = takeover->units.count; count > 1; count--, rest++) {
+        const size_t index = MU_FIND_INDEX(
+            then, rest, count, 0, !MU_ANY(first, rest, count, must_precede(takeover, first, then)));
+        const struct mu_takeover_unit next = rest[index];
+
+        memmove(rest + 1, rest, index * sizeof(*rest));
+        *rest = next;
+    }
+}
+
+const struct mu_takeover_unit *
+mu_takeover_find_checked_unit(const struct mu_takeover *takeover)
+{
+    const struct mu_takeover_unit *last = NULL;
+
+    mu_takeover_foreach_unit(unit, takeover)
+    {
+        if (!last || !mu_takeover_is_trigger(unit->name)) {
+            last = unit;
+        }
+    }
+    return last;
+}
+
+int64_t
+mu_takeover_find_longest_ms(const struct mu_takeover_unit *unit, const char *name)
+{
+    int64_t longest_ms = 0;
+    const char *node;
+    json_t *facts;
+
+    json_object_foreach(unit->facts, node, facts)
+    {
+        int64_t ms = mu_field_number(facts, name);
+
+        longest_ms = ms > longest_ms ? ms : longest_ms;
+    }
+    return longest_ms;
+}
