@@ -113,8 +113,13 @@ static int
 units_configure(struct mu_protect *protect)
 {
     const struct mu_takeover *takeover = &protect->takeover;
+    const struct mu_edit_value exclusive = {MU_EDIT_META, "exclusive-unit", "true"};
     int code = MU_TOOL_OK;
 
+    if (takeover->is_unit_new &&
+        !mu_edit_get(protect->edit->doc, protect->name, exclusive.set, exclusive.name)) {
+        code = mu_protect_write_value(protect->edit, protect->name, exclusive);
+    }
     mu_takeover_foreach_unit(unit, takeover)
     {
         if (!code && MU_ANY(node, takeover->nodes.items, takeover->nodes.count,
