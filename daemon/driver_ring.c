@@ -279,6 +279,8 @@ on_corosync_config(void *context, const struct mu_site *site)
     struct mu_driver *driver = context;
 
     driver->round_ms = site->detection_ms;
+    mu_notify_set_pause(&driver->notify, site->token_ms);
+    mu_watchdog_set_pause(&driver->watchdog, site->token_ms);
     mu_guard_link_set_ring_config(driver->guard, site);
 }
 

@@ -43,8 +43,9 @@
  *   cleanup                all that has happened is forgotten
  *   score NODE RESOURCE N  its agent gives this instance a promotion score
  *   refresh RESOURCE NODE  what happened to one resource on one node
- *   split NODE...          these no longer hear the others
+ *   split NODE...|all      these no longer hear the others; no node hears another
  *   heal                   all links work
+ *   token SECONDS          daemons that start from now on read this token timeout
  *   contest                from now on nodes do not agree on a ring at once, and all
  *                          links seem to work
  *   die RESOURCE NODE      it dies by itself
@@ -667,14 +668,15 @@ static void
 set_links(struct script *script, char **words, unsigned count)
 {
     struct mu_sim *sim = script->sim;
+    const bool is_total = count == 2 && strcmp(words[1], "all") == 0;
     uint32_t mask = 0;
 
-    for (unsigned i = 1; i < count; i++) {
+    for (unsigned i = 1; !is_total && i < count; i++) {
         mask |= UINT32_C(1) << node_of(script, words[i]);
     }
     for (uint32_t a = 1; a <= sim->options.nodes_count; a++) {
         for (uint32_t b = 1; b <= sim->options.nodes_count; b++) {
-            mu_sim_ring_link(sim, a, b, (mask >> a & 1) == (mask >> b & 1));
+            mu_sim_ring_link(sim, a, b, is_total ? a == b : (mask >> a & 1) == (mask >> b & 1));
         }
     }
 }
@@ -758,6 +760,8 @@ act(struct script *script, char **words, unsigned count)
     } else if (is_command(words, count, "split", 2) ||
                is_command(words, count, "heal", 1)) {
         set_links(script, words, count);
+    } else if (is_command(words, count, "token", 2)) {
+        sim->options.token_ms = 1000 * (uint32_t)strtoul(words[1], NULL, 10);
     } else if (is_command(words, count, "contest", 1)) {
         script->sim->ring.options.is_contested = true;
     } else if (is_command(words, count, "die", 3)) {

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "cts/sim/sim.h"
+#include "remote/link.h"
 #include "replica/remotes.h"
 
 /* A fencing that has started for a reason can take this long to reach its target. */
@@ -150,6 +151,10 @@ mu_check_remote_trace(struct mu_sim *sim, const struct mu_trace *trace)
 {
     struct mu_sim_remotes *remotes = &sim->remotes;
     uint32_t machine = trace->node ? mu_sim_remote_find_machine(sim, trace->node) : UINT32_MAX;
+    /* A long token timeout replaces the first silence. */
+    const int64_t pause_us = sim->options.token_ms > MU_LINK_SILENCE_MS
+                                 ? (sim->options.token_ms - MU_LINK_SILENCE_MS) * INT64_C(1000)
+                                 : 0;
 
     if (machine == UINT32_MAX || machine < MU_SIM_REMOTE_FIRST) {
         return;
@@ -158,7 +163,8 @@ mu_check_remote_trace(struct mu_sim *sim, const struct mu_trace *trace)
         mu_sim_fail(sim, "R3: %s", trace->text);
     }
     if (trace->kind == MU_LOG_FENCING_REQUESTED && remotes->stage == MU_SIM_REMOTE_STAGE_LOSS &&
-        machine == remotes->victim && sim->world.now_us - remotes->stage_us > FENCING_US) {
+        machine == remotes->victim &&
+        sim->world.now_us - remotes->stage_us > FENCING_US + pause_us) {
         mu_sim_fail(sim, "R6: the fencing of %s starts after %" PRId64 " ms", trace->node,
                     (sim->world.now_us - remotes->stage_us) / 1000);
     }

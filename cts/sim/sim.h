@@ -60,6 +60,7 @@ struct mu_sim_options {
     bool has_witness;     /* The configuration names it. */
     uint32_t disks_count; /* Of SBD. */
     uint32_t loss_chance; /* Of each datagram of a guard, per thousand. */
+    uint32_t token_ms;    /* The token timeout that the daemons read; 0: unknown. */
     int32_t outage_s;     /* self-fencing-outage; 0: the default. */
     enum mu_sim_lease_device device;
     uint32_t remotes_count; /* See sim_remote.h; guests are drawn in addition. */

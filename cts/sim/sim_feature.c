@@ -53,6 +53,7 @@ static const struct {
     [MU_SIM_PREVIEW] = {"preview", 300, 0,
                         BIT(MU_SIM_VERDICT) | BIT(MU_SIM_BALANCE) | BIT(MU_SIM_FORCE) |
                             BIT(MU_SIM_THOUSAND)},
+    [MU_SIM_LONG_TOKEN] = {"long-token", 100, 0, 0},
 };
 
 bool

@@ -56,6 +56,7 @@ enum mu_sim_feature {
     MU_SIM_THOUSAND,
     MU_SIM_BLIND_MAJORITY,
     MU_SIM_PREVIEW,
+    MU_SIM_LONG_TOKEN,
     MU_SIM_FEATURES_COUNT,
 };
 

@@ -170,7 +170,7 @@ mu_sim_guard_daemon_started(struct mu_sim *sim, uint32_t node)
     struct mu_site_node *nodes;
     struct mu_site *site;
 
-    if (!sim->options.has_guards) {
+    if (!sim->options.has_guards && sim->options.token_ms == 0) {
         return;
     }
     nodes = mu_arena_new(&sim->world.arena, struct mu_site_node, sim->options.nodes_count);
@@ -181,15 +181,20 @@ mu_sim_guard_daemon_started(struct mu_sim *sim, uint32_t node)
     site = mu_arena_new(&sim->world.arena, struct mu_site, 1);
     *site = (struct mu_site){.nodes = nodes,
                              .nodes_count = sim->options.nodes_count,
+                             .token_ms = sim->options.token_ms,
                              .detection_ms = sim->options.ring.detect_us_max / 1000,
                              .tie_breaker_id =
                                  is_shrinking || votes->kind == MU_SIM_QUORUM_TIE_BREAKER ? 1 : 0,
                              .is_last_man_standing = is_shrinking,
                              .cluster = 1,
                              .key = key};
-    link_event_send(sim, node);
+    if (sim->options.has_guards) {
+        link_event_send(sim, node);
+    }
     mu_sim_node_push(sim, node, &(struct mu_event){.type = MU_EVENT_SITE, .site = site});
-    later(sim, node, CONNECT_US, on_connect, NULL);
+    if (sim->options.has_guards) {
+        later(sim, node, CONNECT_US, on_connect, NULL);
+    }
 }
 
 /* ---- The network ---- */

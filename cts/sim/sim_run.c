@@ -123,6 +123,7 @@ mu_sim_draw_options(uint64_t seed, uint64_t features, struct mu_sim_options *ret
     if (options.nodes_count == 2 && mu_sim_world_chance(&prng, 800)) {
         ring->votes.kind = MU_SIM_QUORUM_TWO_NODE;
     }
+    options.token_ms = mu_sim_has(&options, MU_SIM_LONG_TOKEN) ? 12000 : 0;
     options.has_exit_codes = mu_sim_has(&options, MU_SIM_ALL_SCENES);
     draw_scene(&prng, seed, &options);
     draw_shape(&prng, &options);

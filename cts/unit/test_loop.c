@@ -257,6 +257,25 @@ START_TEST(systemd_hears_of_life_while_fed_only)
 }
 END_TEST
 
+START_TEST(only_the_default_watchdog_follows_the_pause)
+{
+    struct mu_notify notify;
+
+    listen_as_systemd();
+    unsetenv("WATCHDOG_PID");
+    for (int is_default = 0; is_default < 2; is_default++) {
+        setenv("WATCHDOG_USEC", is_default ? "30000000" : "20000000", 1);
+        mu_notify_init(&notify, loop);
+        ck_assert(hears("WATCHDOG=1"));
+        mu_notify_set_pause(&notify, 3000);
+        mu_notify_set_pause(&notify, 60000);
+        ck_assert_int_eq(hears("WATCHDOG_USEC=91000000"), is_default);
+        mu_notify_done(&notify);
+    }
+    close(ear);
+}
+END_TEST
+
 START_TEST(without_systemd_nothing_is_said)
 {
     struct mu_notify notify;
@@ -301,6 +320,7 @@ main(void)
     tcase_add_checked_fixture(systemd, NULL, cleanup);
     tcase_set_timeout(systemd, 60);
     tcase_add_test(systemd, systemd_hears_of_life_while_fed_only);
+    tcase_add_test(systemd, only_the_default_watchdog_follows_the_pause);
     tcase_add_test(systemd, without_systemd_nothing_is_said);
     suite_add_tcase(suite, tcase);
     suite_add_tcase(suite, systemd);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <systemd/sd-daemon.h>
 
+#include "model/pause.h"
 #include "sys/clock.h"
 
 static void
@@ -33,6 +34,19 @@ mu_notify_init(struct mu_notify *notify, struct mu_loop *loop)
     notify->watchdog_ms = 0;
     if (sd_watchdog_enabled(0, &watchdog_us) > 0) {
         notify->watchdog_ms = (int64_t)(watchdog_us / 1000);
+        on_timer(notify);
+    }
+    notify->is_default = notify->watchdog_ms == MU_PAUSE_RESTART_MS;
+}
+
+void
+mu_notify_set_pause(struct mu_notify *notify, int64_t pause_ms)
+{
+    const int64_t wanted_ms = mu_pause_restart_ms(pause_ms);
+
+    if (notify->is_default && notify->is_fed && wanted_ms != notify->watchdog_ms) {
+        notify->watchdog_ms = wanted_ms;
+        (void)sd_notifyf(0, "WATCHDOG_USEC=%" PRId64, wanted_ms * 1000);
         on_timer(notify);
     }
 }

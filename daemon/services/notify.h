@@ -17,6 +17,7 @@
 struct mu_notify {
     struct mu_loop_timer timer; /* Next sign of life. */
     int64_t watchdog_ms;        /* systemd's limit; 0: it watches us not. */
+    bool is_default;            /* The unit has its original WatchdogSec. */
     bool is_fed;                /* Whether signs of life are sent. */
 };
 
@@ -33,5 +34,7 @@ void mu_notify_status(struct mu_notify *notify, const char *format, ...);
 void mu_notify_stopping(struct mu_notify *notify);
 /* Feeds systemd's watchdog from now on, or starves it. */
 void mu_notify_feed(struct mu_notify *notify, bool is_fed);
+/* Adapts WatchdogSec to the pause of model/pause.h, unless a drop-in has changed it. */
+void mu_notify_set_pause(struct mu_notify *notify, int64_t pause_ms);
 
 #endif /* MU_DAEMON_SERVICES_NOTIFY_H */

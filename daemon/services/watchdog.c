@@ -9,6 +9,7 @@
 #include <sys/reboot.h>
 #include <unistd.h>
 
+#include "model/pause.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 #include "sys/machine.h"
@@ -40,6 +41,7 @@ mu_watchdog_init(struct mu_watchdog *watchdog, struct mu_loop *loop, const char 
 {
     *watchdog = (struct mu_watchdog){
         .path = path, .fd = -1, .timeout_ms = *path ? TIMEOUT_S * 1000 : 0, .is_fed = true};
+    watchdog->wanted_s = TIMEOUT_S;
     mu_loop_timer_init(&watchdog->timer, loop, watchdog_meal, watchdog);
 }
 
@@ -49,11 +51,44 @@ mu_watchdog_is_released(const struct mu_watchdog *watchdog)
     return *watchdog->path && watchdog->fd < 0;
 }
 
+static void
+timeout_apply(struct mu_watchdog *watchdog)
+{
+    int timeout_s;
+
+    /* Some devices know one timeout only; then that one counts. */
+    (void)mu_watchdog_device_set_timeout(watchdog->fd, watchdog->wanted_s);
+    timeout_s = mu_watchdog_device_get_timeout(watchdog->fd);
+    timeout_s = timeout_s > 0 ? timeout_s : TIMEOUT_S;
+    watchdog->timeout_ms = (int64_t)timeout_s * 1000;
+    mu_log(MU_TRACE_INFO, "using watchdog device \"%s\" with a timeout of %d s",
+           watchdog->path, timeout_s);
+    watchdog_meal(watchdog);
+}
+
+void
+mu_watchdog_set_pause(struct mu_watchdog *watchdog, int64_t pause_ms)
+{
+    const int64_t needed_ms = pause_ms * MEALS_IN_TIMEOUT / (MEALS_IN_TIMEOUT - 1);
+    const int former_s = watchdog->wanted_s;
+
+    watchdog->wanted_s = (int)(mu_pause_extend_ms(needed_ms, TIMEOUT_S * INT64_C(1000)) / 1000);
+    /* Setting the timeout also feeds the device. */
+    if (watchdog->wanted_s != former_s && watchdog->fd >= 0 && watchdog->is_fed) {
+        timeout_apply(watchdog);
+    }
+}
+
+int64_t
+mu_watchdog_get_pause_ms(const struct mu_watchdog *watchdog)
+{
+    return watchdog->fd < 0 ? 0 : watchdog->timeout_ms - watchdog->timeout_ms / MEALS_IN_TIMEOUT;
+}
+
 int
 mu_watchdog_open(struct mu_watchdog *watchdog, struct mu_errbuf *err)
 {
     const char *path = watchdog->path;
-    int timeout_s;
 
     if (!mu_watchdog_is_released(watchdog)) {
         return 0;
@@ -66,14 +101,7 @@ mu_watchdog_open(struct mu_watchdog *watchdog, struct mu_errbuf *err)
                       strerror(-error));
         return error;
     }
-    /* Some devices know one timeout only; then that one counts. */
-    (void)mu_watchdog_device_set_timeout(watchdog->fd, TIMEOUT_S);
-    timeout_s = mu_watchdog_device_get_timeout(watchdog->fd);
-    timeout_s = timeout_s > 0 ? timeout_s : TIMEOUT_S;
-    watchdog->timeout_ms = (int64_t)timeout_s * 1000;
-    mu_log(MU_TRACE_INFO, "using watchdog device \"%s\" with a timeout of %d s",
-           path, timeout_s);
-    watchdog_meal(watchdog);
+    timeout_apply(watchdog);
     return 0;
 }
 

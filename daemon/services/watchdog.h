@@ -23,6 +23,7 @@ struct mu_watchdog {
     int fd;                     /* Of the device, or -1: it is not open. */
     int64_t timeout_ms;         /* After which the device resets us; 0 without
                                    a device. */
+    int wanted_s;               /* The timeout that the device is asked for. */
     bool is_fed;
     bool is_nowayout; /* The device has refused to stop. */
 };
@@ -33,6 +34,12 @@ void mu_watchdog_init(struct mu_watchdog *watchdog, struct mu_loop *loop, const 
 /* Opens the device, if there is one, and feeds it from now on. 0 or a negative errno with a
  * sentence. */
 MU_NODISCARD int mu_watchdog_open(struct mu_watchdog *watchdog, struct mu_errbuf *err);
+
+/* Adapts the timeout to the pause of model/pause.h. */
+void mu_watchdog_set_pause(struct mu_watchdog *watchdog, int64_t pause_ms);
+
+/* Returns the longest pause that the device allows; 0 if it is not open. */
+int64_t mu_watchdog_get_pause_ms(const struct mu_watchdog *watchdog);
 
 /* Tells whether there is a device, and it is not open. */
 bool mu_watchdog_is_released(const struct mu_watchdog *watchdog);

@@ -9,11 +9,21 @@
 enum {
     /* The shortest lease: it outlasts the loss of an executor that was the coordinator. */
     MU_REMOTE_LEASE_MS_MIN = 30000,
-    /* The timeout that a remote node's watchdog is asked for. A device may grant a longer one. */
+    /* The least timeout that a remote node's watchdog is asked for. A device may grant more. */
     MU_REMOTE_LEASE_WATCHDOG_MS = 5000,
     /* For clocks that run at different rates, and for the last LINKS of a former ring. */
     MU_REMOTE_LEASE_MARGIN_MS = 5000,
 };
+
+/* Returns the lease for an explicit 'outage_ms', or else for the pause of model/pause.h. No lease
+ * is renewed while Corosync detects a lost member, and two thirds of the minimum allow for that. */
+static inline int64_t
+mu_remote_lease_length_ms(int64_t outage_ms, int64_t pause_ms)
+{
+    const int64_t excess_ms = pause_ms + pause_ms * 6 / 5 - MU_REMOTE_LEASE_MS_MIN * 2 / 3;
+
+    return MU_REMOTE_LEASE_MS_MIN + (outage_ms > 0 || excess_ms < 0 ? outage_ms : excess_ms);
+}
 
 /* Returns the time from the last grant to the proof that the node has reset itself. The watchdog
  * counts twice: it is fed once more when its daemon dies. A node reports as 'watchdog_ms' the time

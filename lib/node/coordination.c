@@ -146,6 +146,7 @@ tick_consider(struct mu_core *core)
                                  .zone = core->zone};
     tick.position = is_any_lease_open(&core->state) ? core->state.position : 0;
     add_outdated_nodes(core, &tick);
+    mu_view_add_pause(core, &tick);
     core->coordination.tick_sent = core->now;
     (void)mu_outbox_send(
         core, MU_MSG_TICK, MU_LANE_VIEW,

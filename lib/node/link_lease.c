@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "model/lease.h"
+#include "model/pause.h"
 #include "model/remote_lease.h"
 #include "node/core_private.h"
 #include "node/work.h"
@@ -54,10 +55,18 @@ heartbeat_send(struct mu_core *core, struct mu_core_link *link, bool has_sent_em
 
     lease_grant_if_confirmed(core, &link->lease);
     if (node && node->executor_id == core->node_id && core->state.is_quorate) {
+        /* A longer lease needs a new round, by which the other members know of its length. */
+        if (link->lease.offered_ms > 0 && node->remote.lease_ms > link->lease.offered_ms) {
+            link->lease.number = link->lease.waiting_number = 0;
+        }
+        link->lease.offered_ms = node->remote.lease_ms;
         frame.beat.number = link->lease.number;
         frame.beat.terms = (struct mu_link_terms){
             .lease_ms = node->remote.lease_ms,
-            .watchdog_ms = node->remote.lease_ms > 0 ? MU_REMOTE_LEASE_WATCHDOG_MS : 0};
+            .watchdog_ms =
+                node->remote.lease_ms > 0
+                    ? mu_pause_extend_ms(core->state.pause_ms, MU_REMOTE_LEASE_WATCHDOG_MS)
+                    : 0};
     }
     link->lease.has_sent_empty = has_sent_empty;
     link->beats_sent++;

@@ -274,7 +274,7 @@ frame_receive(struct mu_core *core, struct mu_core_link *link, struct mu_span by
         close_for_violation(core, link, "has sent a frame that cannot be decoded");
         return;
     }
-    link->limit = mu_instant_after(core->now, MU_LINK_SILENCE_MS);
+    link->limit = mu_instant_after(core->now, mu_links_silence_ms(core, link));
     link->extensions_count = 0;
     if (is_taking && frame.type == MU_LINK_WELCOME) {
         on_welcome(core, link, &frame.welcome);

@@ -200,6 +200,20 @@ mu_links_record_takeover(struct mu_core *core, const struct mu_core_link *link)
         .remote_id = link->node_id, .view = core->state.view, .wall_ms = core->wall_ms};
 }
 
+int64_t
+mu_links_silence_ms(const struct mu_core *core, const struct mu_core_link *link)
+{
+    const struct mu_state_node *node =
+        core->state.pause_ms > MU_LINK_SILENCE_MS && link->phase == MU_LINK_PHASE_UP
+            ? mu_state_find_node(&core->state, link->node_id)
+            : NULL;
+    /* The cluster waits for the monitor's timeout anyway, after the link is lost. */
+    const int64_t silence_ms =
+        node ? core->state.pause_ms - mu_remotes_monitor_timeout_ms(&core->state, node) : 0;
+
+    return silence_ms > MU_LINK_SILENCE_MS ? silence_ms : MU_LINK_SILENCE_MS;
+}
+
 void
 mu_links_mark_unresponsive(struct mu_core *core, struct mu_core_link *link)
 {
@@ -216,7 +230,7 @@ mu_links_mark_unresponsive(struct mu_core *core, struct mu_core_link *link)
         mu_text_make(
             &core->scratch,
             "no answer within %d s; check the machine, the network and muster-remoted on it",
-            MU_LINK_SILENCE_MS / 1000));
+            (int)(mu_links_silence_ms(core, link) / 1000)));
 }
 
 static bool

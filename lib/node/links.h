@@ -29,6 +29,7 @@ enum mu_link_phase {
 
 /* The grant of a lease; see link_lease.c. */
 struct mu_link_lease {
+    int64_t offered_ms;         /* The length of the lease in the newest BEAT. */
     struct mu_link_terms terms; /* As the node has reported them. */
     bool is_holding;            /* Likewise. */
     bool has_fault;             /* It cannot be armed. */
@@ -133,6 +134,8 @@ void mu_links_mark_lost(struct mu_core *core, struct mu_core_link *link, enum mu
                         const char *reason);
 /* As above, because the node does not answer. */
 void mu_links_mark_unresponsive(struct mu_core *core, struct mu_core_link *link);
+/* Returns how long the node may be silent before its link is given up. */
+int64_t mu_links_silence_ms(const struct mu_core *core, const struct mu_core_link *link);
 /* Records that another node has taken 'link' over; see mu_core_get_takeover(). */
 void mu_links_record_takeover(struct mu_core *core, const struct mu_core_link *link);
 /* Brings the link to a node in line with the state. */

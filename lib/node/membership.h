@@ -99,6 +99,8 @@ bool mu_view_has_successor(const struct mu_core *core);
 int64_t mu_view_rounds_ms(const struct mu_core *core);
 /* Until when a ring without quorum is taken for one of a moment, which is to cost nothing. */
 struct mu_instant mu_view_quorum_awaited(const struct mu_core *core);
+/* Adds a changed token timeout, and the stalled daemons that systemd is still to restart. */
+void mu_view_add_pause(struct mu_core *core, struct mu_body_tick *tick);
 /* See provisional.h. After the view has ended, its state remains until it is discarded. */
 void mu_view_enter_provisional(struct mu_core *core, struct mu_body_view *view);
 void mu_view_end_provisional(struct mu_core *core);

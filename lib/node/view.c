@@ -12,9 +12,11 @@
 
 #include "base/array.h"
 #include "base/panic.h"
+#include "model/pause.h"
 #include "node/core_private.h"
 #include "node/provisional.h"
 #include "replica/fence.h"
+#include "replica/grace.h"
 #include "replica/remotes.h"
 
 /* A joiner that has not got the state within this time begins anew. */
@@ -22,9 +24,6 @@ static const int64_t SYNC_MS = 15000;
 
 /* Who was left out as silent has this time to show that it is not. */
 static const int64_t OBJECTION_MS = 1000;
-
-/* A coordinator that is silent for this long is left out. */
-static const int64_t HUNG_MS = 10000;
 
 /* How long others may leave us out before we ask whether they are still there. */
 static const int64_t LET_IN_MS = 60000;
@@ -966,7 +965,7 @@ coordinator_watch(struct mu_core *core)
 {
     uint32_t id = mu_view_coordinator(core);
 
-    if (core->now.ms - core->lease.renewed.ms < HUNG_MS ||
+    if (core->now.ms - core->lease.renewed.ms < mu_grace_daemon_ms(&core->state) ||
         !mu_instant_is_due(core->membership.view_deadline, core->now)) {
         return;
     }
@@ -977,6 +976,38 @@ coordinator_watch(struct mu_core *core)
         }
     }
     core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
+}
+
+/* A member counts too, because the TICK can follow a view that is already on its way. */
+static bool
+is_restart_awaited(const struct mu_state *state, const struct mu_state_node *node)
+{
+    const int64_t lost_ms = state->wall_ms - node->since_ms;
+
+    return mu_state_find_member(state, node->id) ||
+           (node->state == MU_NODE_STATE_LOST_GRACE && lost_ms > -MU_STATE_GRACE_MS &&
+            lost_ms + MU_STATE_GRACE_MS < mu_pause_restart_ms(state->pause_ms));
+}
+
+void
+mu_view_add_pause(struct mu_core *core, struct mu_body_tick *tick)
+{
+    const struct mu_state *state = &core->state;
+    const struct mu_site *site = core->arming.site;
+
+    if (mu_state_level(state) < MU_FEATURE_PAUSE) {
+        return;
+    }
+    tick->pause_ms = site && site->token_ms != state->pause_ms ? site->token_ms : 0;
+    tick->stalled = mu_arena_new(&core->scratch, uint32_t, core->membership.members_count + 1);
+    for (uint32_t i = 0; i < core->membership.members_count; i++) {
+        const uint32_t id = core->membership.members[i].node_id;
+        const struct mu_state_node *node = mu_state_find_node(state, id);
+
+        if (node && !mu_view_has_hello(core, id) && is_restart_awaited(state, node)) {
+            tick->stalled[tick->stalled_count++] = id;
+        }
+    }
 }
 
 static bool
@@ -1138,7 +1169,8 @@ ring_deadline(const struct mu_core *core)
     }
     if (is_heard && core->phase == MU_CORE_ACTIVE && core->membership.is_decided &&
         !core->membership.is_view_sent && mu_view_coordinator(core) != core->node_id) {
-        struct mu_instant hung = mu_instant_after(core->lease.renewed, HUNG_MS);
+        struct mu_instant hung =
+            mu_instant_after(core->lease.renewed, mu_grace_daemon_ms(&core->state));
 
         return hung.ms > core->membership.view_deadline.ms ? hung : core->membership.view_deadline;
     }

@@ -158,6 +158,9 @@ struct mu_instant mu_remote_deadline(const struct mu_remote *remote);
  * so that no work arrives. */
 const char *mu_remote_check_watchdog_test(const struct mu_remote *remote);
 
+/* Returns the longest pause that the watchdog allows; 0 if it is not open. */
+int64_t mu_remote_get_watchdog_pause_ms(const struct mu_remote *remote);
+
 /* Returns whether an executor commands the node now. */
 bool mu_remote_is_connected(const struct mu_remote *remote);
 

@@ -163,6 +163,7 @@ mu_remote_lease_on_heartbeat(struct mu_remote *remote, const struct mu_link_beat
         lease->beats_count - beat->number >= MU_REMOTE_BEATS_MAX) {
         return;
     }
+    lease->wanted_ms = beat->terms.watchdog_ms;
     if (beat->terms.lease_ms == 0) {
         lease->fault[0] = '\0';
         disarm(remote);
@@ -211,7 +212,9 @@ mu_remote_lease_test_watchdog(struct mu_remote *remote)
     mu_remote_disconnect(remote);
     disarm(remote);
     remote->lease.is_testing = true;
-    watchdog_open(remote, MU_REMOTE_LEASE_WATCHDOG_MS, false);
+    watchdog_open(
+        remote, remote->lease.wanted_ms > 0 ? remote->lease.wanted_ms : MU_REMOTE_LEASE_WATCHDOG_MS,
+        false);
 }
 
 static void
@@ -335,4 +338,10 @@ mu_remote_lease_deadline(const struct mu_remote *remote)
         return MU_INSTANT_NEVER;
     }
     return lease->is_open && lease->is_running ? mu_instant_min(end, lease->feed_due) : end;
+}
+
+int64_t
+mu_remote_get_watchdog_pause_ms(const struct mu_remote *remote)
+{
+    return remote->lease.is_open ? remote->lease.timeout_ms - FEED_MS : 0;
 }

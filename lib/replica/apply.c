@@ -10,6 +10,7 @@
 #include "replica/failure_record.h"
 #include "replica/fence.h"
 #include "replica/former_agent.h"
+#include "replica/grace.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
 #include "replica/ticket.h"
@@ -144,7 +145,21 @@ await_outdated_node(struct mu_apply *apply, struct mu_state_node *node)
         node->is_unheard = node->has_run = true;
     }
     if (node->state == MU_NODE_STATE_LOST_GRACE) {
-        node->grace_until_ms = state->time_ms + MU_STATE_GRACE_MS;
+        node->grace_until_ms = state->time_ms + mu_grace_daemon_ms(state);
+    }
+}
+
+static void
+await_stalled_nodes(struct mu_state *state, const struct mu_body_tick *body)
+{
+    const int64_t until_ms = state->time_ms + MU_STATE_GRACE_MS;
+
+    for (uint32_t i = 0; i < body->stalled_count; i++) {
+        struct mu_state_node *node = mu_state_get_node(state, body->stalled[i]);
+
+        if (node && node->state == MU_NODE_STATE_LOST_GRACE && node->grace_until_ms < until_ms) {
+            node->grace_until_ms = until_ms;
+        }
     }
 }
 
@@ -167,6 +182,10 @@ tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
         mu_state_set_zone(state, &body->zone);
         mu_apply_touch(apply);
     }
+    if (mu_state_level(state) >= MU_FEATURE_PAUSE) {
+        state->pause_ms = body->pause_ms > 0 ? body->pause_ms : state->pause_ms;
+        await_stalled_nodes(state, body);
+    }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
 
@@ -178,7 +197,7 @@ tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
         }
         if (mu_state_is_left_alone(node) &&
             !mu_safety_is_left_alone(state, node)) {
-            node->grace_until_ms = state->time_ms + MU_STATE_GRACE_MS;
+            node->grace_until_ms = state->time_ms + mu_grace_daemon_ms(state);
             mu_apply_touch(apply);
         }
         if (node->state == MU_NODE_STATE_PENDING && node->grace_until_ms != 0 &&

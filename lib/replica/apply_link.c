@@ -9,6 +9,7 @@
 #include "replica/failure_record.h"
 #include "replica/fence.h"
 #include "replica/fence_request.h"
+#include "replica/grace.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
 
@@ -308,7 +309,7 @@ are_attempts_exhausted(const struct mu_state *state, const struct mu_state_node 
     }
     return lost_ms >= mu_remotes_monitor_timeout_ms(state, node) &&
            (remote->silences >= SILENCES_MAX ||
-            (remote->attempts > 1 && lost_ms >= MU_STATE_GRACE_MS));
+            (remote->attempts > 1 && lost_ms >= mu_grace_daemon_ms(state)));
 }
 
 /* Ends an attempt without a link. 'cause' NONE proves nothing about the node. */

@@ -162,7 +162,7 @@ lease_wanted_ms(struct mu_apply *apply, const struct mu_state_node *node,
     }
     context.node = mu_state_node_status(state, node->id, apply->scratch);
     return mu_lease_covers_node(apply->scratch, &context)
-               ? MU_REMOTE_LEASE_MS_MIN + policy->outage_ms
+               ? mu_remote_lease_length_ms(policy->outage_ms, state->pause_ms)
                : 0;
 }
 
@@ -193,6 +193,20 @@ lease_policy_read(const struct mu_apply *apply)
 
     return state->config ? mu_lease_read_policy(apply->scratch, state->config, state->wall_ms)
                          : (struct mu_lease_policy){0};
+}
+
+static void
+connected_leases_update(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_lease_policy policy =
+        state->remotes_count > 0 ? lease_policy_read(apply) : (struct mu_lease_policy){0};
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        if (state->nodes[i].executor_id != 0) {
+            lease_terms_set(apply, &state->nodes[i], &policy);
+        }
+    }
 }
 
 static void
@@ -294,7 +308,6 @@ nodes_sync_with_config(struct mu_apply *apply, enum suspects suspects)
 {
     struct mu_state *state = apply->state;
     const struct mu_config *config = state->config;
-    struct mu_lease_policy policy;
 
     obsolete_nodes_remove(apply);
     for (uint32_t i = 0; config && i < config->nodes_count; i++) {
@@ -319,12 +332,7 @@ nodes_sync_with_config(struct mu_apply *apply, enum suspects suspects)
             }
         }
     }
-    policy = state->remotes_count > 0 ? lease_policy_read(apply) : (struct mu_lease_policy){0};
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        if (state->nodes[i].executor_id != 0) {
-            lease_terms_set(apply, &state->nodes[i], &policy);
-        }
-    }
+    connected_leases_update(apply);
 }
 
 static bool
@@ -613,6 +621,9 @@ mu_apply_remote_tick(struct mu_apply *apply, const struct mu_body_tick *tick, in
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         lease_expiry_advance(state, &state->nodes[i], tick->position);
+    }
+    if (tick->pause_ms > 0 && mu_state_level(state) >= MU_FEATURE_PAUSE) {
+        connected_leases_update(apply);
     }
     stopped_guests_mark_down(apply);
     mu_apply_link_tick(apply, elapsed_ms);

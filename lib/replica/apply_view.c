@@ -15,6 +15,7 @@
 #include "replica/failure_record.h"
 #include "replica/fence.h"
 #include "replica/fence_request.h"
+#include "replica/grace.h"
 #include "replica/inactive_set.h"
 #include "replica/old_reason.h"
 #include "replica/removed.h"
@@ -96,7 +97,7 @@ node_leave(struct mu_apply *apply, struct mu_state_node *node, bool is_in_ring)
     case MU_NODE_STATE_ACTIVE:
     case MU_NODE_STATE_LEAVING:
         if (is_in_ring) {
-            node->grace_until_ms = apply->state->time_ms + MU_STATE_GRACE_MS;
+            node->grace_until_ms = apply->state->time_ms + mu_grace_daemon_ms(apply->state);
             mu_apply_node_state(apply, node, MU_NODE_STATE_LOST_GRACE,
                                 "its musterd has left, but the node is still a "
                                 "Corosync member");
@@ -177,7 +178,7 @@ node_join(struct mu_apply *apply, struct mu_state_node *node,
     mu_apply_node_state(apply, node, MU_NODE_STATE_PENDING,
                         is_new_boot ? "it is joining after a boot"
                                     : "its musterd is rejoining");
-    node->grace_until_ms = is_new_boot ? 0 : state->time_ms + MU_STATE_GRACE_MS;
+    node->grace_until_ms = is_new_boot ? 0 : state->time_ms + mu_grace_daemon_ms(state);
 }
 
 static void
@@ -287,6 +288,9 @@ level_settle(struct mu_state *state)
     }
     if (mu_state_level(state) < MU_FEATURE_SUPERSEDED_INDEX) {
         state->superseded_index = 0;
+    }
+    if (mu_state_level(state) < MU_FEATURE_PAUSE) {
+        state->pause_ms = 0;
     }
     if (mu_state_level(state) < MU_FEATURE_USER_VALUES) {
         state->user_values_count = 0;

@@ -148,21 +148,28 @@ mu_body_extend(struct mu_archive *archive, struct mu_body_extend *body)
 void
 mu_body_tick(struct mu_archive *archive, struct mu_body_tick *body)
 {
+    const bool has_pause = body->pause_ms > 0 || body->stalled_count > 0;
+    const bool has_lists = has_pause || body->outdated_count > 0;
+
     mu_archive_i64(archive, &body->time_ms);
     mu_archive_i64(archive, &body->wall_ms);
     mu_archive_u64(archive, &body->digest_position);
     mu_archive_u64(archive, &body->digest_high);
     mu_archive_u64(archive, &body->digest_low);
-    if (mu_archive_more(archive, body->has_zone || body->position != 0 || body->outdated_count)) {
+    if (mu_archive_more(archive, body->has_zone || body->position != 0 || has_lists)) {
         body->has_zone |= archive->reader != NULL;
         mu_body_zone(archive, &body->zone);
     }
-    if (mu_archive_more(archive, body->position != 0 || body->outdated_count)) {
+    if (mu_archive_more(archive, body->position != 0 || has_lists)) {
         mu_archive_bool(archive, &body->has_zone);
         mu_archive_u64(archive, &body->position);
     }
-    if (mu_archive_more(archive, body->outdated_count > 0)) {
+    if (mu_archive_more(archive, has_lists)) {
         MU_ARCHIVE_LIST(archive, body->outdated, body->outdated_count, mu_archive_u32);
+    }
+    if (mu_archive_more(archive, has_pause)) {
+        mu_archive_u32(archive, &body->pause_ms);
+        MU_ARCHIVE_LIST(archive, body->stalled, body->stalled_count, mu_archive_u32);
     }
 }
 

@@ -13,6 +13,7 @@
 #include "replica/feature.h"
 #include "replica/fence.h"
 #include "replica/former_agent.h"
+#include "replica/grace.h"
 #include "replica/old_reason.h"
 #include "replica/removed.h"
 #include "replica/safety.h"
@@ -34,7 +35,7 @@ enum { SET_PROBES_MAX = 1024 };
 
 enum limit {
     LIMIT_NONE, /* It may go. */
-    LIMIT_BUSY, /* Another operation of its resource is in flight. */
+    LIMIT_BUSY, /* Another operation of its resource is in flight, or its node is awaited. */
     LIMIT_FULL, /* So much is in flight that nothing of its queue may go. */
 };
 
@@ -246,6 +247,9 @@ limit_find(const struct mu_state *state, const struct mu_state_action *action)
     uint32_t node_limit = node && node->is_remote ? 2 * node->remote.processors : 8;
     struct load load;
 
+    if (action->kind == MU_ACTION_FENCE && mu_grace_rejoin_ms(state, node) > 0) {
+        return LIMIT_BUSY;
+    }
     if (action->kind != MU_ACTION_RESOURCE || action->task == MU_TASK_CANCEL ||
         action->task == MU_TASK_DELETE) {
         return LIMIT_NONE;

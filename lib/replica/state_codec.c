@@ -645,6 +645,9 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_UNPROVEN)) {
         mu_unproven_visit(archive, &state->unproven);
     }
+    if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_PAUSE)) {
+        mu_archive_u32(archive, &state->pause_ms);
+    }
     if (is_own) {
         mu_job_table_visit_digests(archive, &state->jobs);
     }

@@ -18,6 +18,7 @@
 #include "model/stateless.h"
 #include "replica/fence.h"
 #include "replica/fence_lease.h"
+#include "replica/grace.h"
 #include "replica/old_reason.h"
 #include "replica/removed.h"
 #include "replica/safety.h"
@@ -352,6 +353,8 @@ add_unclean(struct report *report, const struct mu_state_node *node)
                             "recovered when fencing succeeds"
                       : fence
                           ? fencing_progress(report, node)
+                      : mu_grace_rejoin_ms(state, node) > 0
+                          ? "quorum has just returned; the node is fenced unless it rejoins shortly"
                           : "its resources are recovered when it is fenced or "
                             "confirmed off",
             .remedies.command = mu_show_remote_confirm_command(report->sight, node->id, report->arena),
