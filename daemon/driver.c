@@ -586,6 +586,9 @@ api_host_info(void *context)
                                        .exec = mu_exec_get_config(driver->exec),
                                        .state_folder = driver->config.settings->state_folder,
                                        .node_id = driver->node_id,
+                                       .pause_ms = mu_core_get_state(driver->core)->pause_ms,
+                                       .watchdog_pause_ms =
+                                           mu_watchdog_get_pause_ms(&driver->watchdog),
                                        .wall_ms = mu_clock_wall_ms()});
 }
 

@@ -10,6 +10,7 @@
 #include "model/cib_status.h"
 #include "sched/sched.h"
 #include "whatif/finding.h"
+#include "whatif/pause_limit.h"
 
 static const char cib[] =
     "<cib><configuration><crm_config>"
@@ -292,6 +293,21 @@ START_TEST(a_token_fits_the_choice_and_the_network)
 }
 END_TEST
 
+START_TEST(the_shortest_timer_limits_the_pause)
+{
+    const struct mu_finding_view plain = {0};
+
+    machines[0].token_ms = machines[1].token_ms = 30000;
+    ck_assert_str_eq(mu_pause_limit_find(&plain, machines, 2).timer, "release");
+    machines[0].pause_ms = machines[1].pause_ms = 30000;
+    ck_assert_int_eq(mu_pause_limit_find(&plain, machines, 2).pause_ms, 30000);
+    machines[1].watchdog_pause_ms = 7500;
+    ck_assert_int_eq(mu_pause_limit_find(&plain, machines, 2).pause_ms, 7500);
+    ck_assert_str_eq(mu_pause_limit_find(&plain, machines, 2).node, "b");
+    ck_assert_int_eq(mu_pause_limit_find(&plain, machines, 2).failover_ms, 66000);
+}
+END_TEST
+
 START_TEST(what_only_a_boot_or_a_full_disk_would_show_is_found)
 {
     static const char *const units[] = {"nginx.service"};
@@ -569,6 +585,7 @@ main(void)
     tcase_add_test(tcase, an_address_of_the_cluster_on_the_wrong_machine_is_found);
     tcase_add_test(tcase, links_that_differ_or_are_down_are_found);
     tcase_add_test(tcase, a_token_fits_the_choice_and_the_network);
+    tcase_add_test(tcase, the_shortest_timer_limits_the_pause);
     tcase_add_test(tcase, what_only_a_boot_or_a_full_disk_would_show_is_found);
     tcase_add_test(tcase, a_machine_without_an_answer_is_not_taken_for_sound);
     tcase_add_test(tcase, the_configuration_is_judged_without_any_machine);

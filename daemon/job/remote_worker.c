@@ -189,8 +189,14 @@ host_info_reply(const struct mu_remote_worker *worker, const struct mu_work_quer
                                         .exec = worker->config.exec,
                                         .state_directory = worker->config.state_directory,
                                         .wall_ms = mu_clock_wall_ms()});
-    char *text = json_dumps(facts, JSON_COMPACT);
+    char *text;
 
+    if (worker->config.get_watchdog_pause_ms) {
+        (void)json_object_set_new(
+            facts, "watchdog_pause_ms",
+            json_integer(worker->config.get_watchdog_pause_ms(worker->config.user)));
+    }
+    text = json_dumps(facts, JSON_COMPACT);
     json_decref(facts);
     return text;
 }

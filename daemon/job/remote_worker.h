@@ -26,6 +26,7 @@ struct mu_remote_worker_config {
     const char *(*check_test)(void *user);
     /* Starts that test, which closes the link. */
     void (*start_test)(void *user);
+    int64_t (*get_watchdog_pause_ms)(void *user); /* Can be null. */
     /* Answers the query REMOTE_KEY, with JSON text on the heap. */
     char *(*replace_key)(void *user, const char *text);
     void *user;

@@ -208,6 +208,12 @@ on_watchdog_test_check(void *user)
     return mu_remote_check_watchdog_test(((const struct host *)user)->server);
 }
 
+static int64_t
+on_watchdog_query(void *user)
+{
+    return mu_remote_get_watchdog_pause_ms(((const struct host *)user)->server);
+}
+
 static void
 on_watchdog_test_start(void *user)
 {
@@ -358,6 +364,7 @@ host_serve(struct host *host)
                                           .replace_key = on_new_key,
                                           .check_test = on_watchdog_test_check,
                                           .start_test = on_watchdog_test_start,
+                                          .get_watchdog_pause_ms = on_watchdog_query,
                                           .user = host});
     host->addresses = mu_remoted_addresses_new(&(struct mu_remoted_addresses_config){
         host->loop, on_job_payload, on_resource_changed, host});

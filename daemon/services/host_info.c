@@ -238,6 +238,7 @@ ring_add(json_t *facts, uint32_t node_id)
 {
     cmap_handle_t handle;
     uint32_t token_ms;
+    uint32_t consensus_ms;
     char *failover;
 
     if (MU_RING_LOCKED(cmap_initialize(&handle)) != CS_OK) {
@@ -247,6 +248,9 @@ ring_add(json_t *facts, uint32_t node_id)
         CS_OK) {
         (void)json_object_set_new(facts, "token_ms",
                                   json_integer((json_int_t)token_ms));
+    }
+    if (cmap_get_uint32(handle, "runtime.config.totem.consensus", &consensus_ms) == CS_OK) {
+        (void)json_object_set_new(facts, "consensus_ms", json_integer(consensus_ms));
     }
     failover = mu_nodelist_read_token_profile();
     if (failover) {
@@ -317,6 +321,8 @@ mu_host_info_make(const struct mu_host_info_context *context)
     }
     (void)json_object_set_new(facts, "alerts", alerts_build(context));
     (void)json_object_set_new(facts, "self_fencing", self_fencing_build());
+    (void)json_object_set_new(facts, "pause_ms", json_integer(context->pause_ms));
+    (void)json_object_set_new(facts, "watchdog_pause_ms", json_integer(context->watchdog_pause_ms));
     limits_add(facts);
     ring_add(facts, context->node_id);
     text = json_dumps(facts, JSON_COMPACT);

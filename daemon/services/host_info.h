@@ -20,6 +20,8 @@ struct mu_host_info_context {
     const char *state_folder;
     uint32_t node_id; /* Ours. */
     int64_t wall_ms;
+    int64_t pause_ms;          /* That of the cluster state. */
+    int64_t watchdog_pause_ms; /* The pause that musterd's watchdog device allows, or 0. */
 };
 
 /* Returns the facts as JSON text on the heap, or null without memory. Its

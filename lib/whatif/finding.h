@@ -79,6 +79,9 @@ struct mu_machine {
     const char *hostname;
     int64_t offset_ms; /* Its clock less ours, as far as messages tell. */
     bool is_clock_synchronized;
+    int64_t consensus_ms;  /* Of Corosync; 0: not known. */
+    int64_t pause_ms;      /* The token timeout that musterd's timers follow, or 0. */
+    int64_t watchdog_pause_ms; /* The pause that the daemon's watchdog device allows, or 0. */
     int64_t token_ms;      /* Of Corosync; 0: not known. */
     const char *failover;  /* What was chosen, see model/token_profile.h; or null. */
     int64_t round_trip_us; /* To the farthest node; 0: not known. */

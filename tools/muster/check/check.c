@@ -9,6 +9,7 @@
 
 #include "base/limits.h"
 #include "base/name_ranges.h"
+#include "base/seconds.h"
 #include "base/text.h"
 #include "crm/remote_check.h"
 #include "drill/drill.h"
@@ -33,6 +34,7 @@
 #include "whatif/finding.h"
 #include "whatif/finding_lease.h"
 #include "whatif/finding_ring.h"
+#include "whatif/pause_limit.h"
 #include "whatif/rooms.h"
 
 enum { NODES_NAMED_MAX = 8, NAMES_LENGTH_MAX = 240 };
@@ -46,6 +48,7 @@ struct check {
     json_t *status;  /* Null for a file. */
     struct mu_audit_facts facts;
     json_t *readiness;
+    struct mu_pause_limit pause;
     struct mu_diagnostics findings;
     struct mu_diagnostics notes;   /* They do not affect the exit status. */
     struct mu_acl_lines access; /* Who may do what. */
@@ -160,6 +163,18 @@ guard_read(struct check *check, const json_t *object)
 }
 
 static void
+timers_read(struct mu_machine *machine, const json_t *facts)
+{
+    machine->token_ms = mu_field_number(facts, "token_ms");
+    machine->failover = mu_field_text(facts, "failover");
+    machine->round_trip_us = mu_field_number(facts, "round_trip_us");
+    machine->ping_timeout_ms = mu_field_number(facts, "ping_timeout_ms");
+    machine->consensus_ms = mu_field_number(facts, "consensus_ms");
+    machine->pause_ms = mu_field_number(facts, "pause_ms");
+    machine->watchdog_pause_ms = mu_field_number(facts, "watchdog_pause_ms");
+}
+
+static void
 machine_read(struct check *check, struct mu_machine *machine,
              const json_t *answer)
 {
@@ -182,10 +197,7 @@ machine_read(struct check *check, struct mu_machine *machine,
     machine->offset_ms = mu_field_number(answer, "offset_ms");
     machine->version = mu_field_text(facts, "version");
     machine->hostname = mu_field_text(facts, "hostname");
-    machine->token_ms = mu_field_number(facts, "token_ms");
-    machine->failover = mu_field_text(facts, "failover");
-    machine->round_trip_us = mu_field_number(facts, "round_trip_us");
-    machine->ping_timeout_ms = mu_field_number(facts, "ping_timeout_ms");
+    timers_read(machine, facts);
     machine->neighbors_max = mu_field_number(facts, "neighbors_max");
     machine->files_max = mu_field_number(facts, "files_max");
     machine->is_clock_synchronized =
@@ -411,6 +423,28 @@ findings_json(const struct mu_diagnostics *findings)
     return mu_diagnostic_list_to_json(findings->items, findings->count, MU_DIAGNOSTIC_FINDING);
 }
 
+static json_t *
+pause_json(const struct mu_pause_limit *pause)
+{
+    return pause->pause_ms == 0
+               ? json_null()
+               : json_pack("{s:I, s:I, s:s, s:s}", "survives_ms", (json_int_t)pause->pause_ms,
+                           "failover_ms", (json_int_t)pause->failover_ms, "limited_by",
+                           pause->timer, "node", pause->node);
+}
+
+static void
+pause_print(struct mu_arena *arena, const struct mu_pause_limit *pause)
+{
+    if (pause->pause_ms > 0) {
+        mu_output_format("A node survives a pause of %s; a failover begins after about %s.\n"
+                         "  limited by the %s on %s; for a longer pause, %s\n\n",
+                         mu_seconds_format(arena, pause->pause_ms),
+                         mu_seconds_format(arena, pause->failover_ms), pause->timer, pause->node,
+                         pause->remedy);
+    }
+}
+
 static void
 print_json(const struct check *check)
 {
@@ -428,6 +462,7 @@ print_json(const struct check *check)
                        "findings", findings_json(&check->findings), "notes",
                        findings_json(&check->notes), "nodes", nodes, "access",
                        mu_access_json(&check->access));
+    (void)json_object_set_new(answer, "pause", pause_json(&check->pause));
     mu_tool_print_json(answer);
     json_decref(answer);
 }
@@ -467,6 +502,7 @@ write_findings(const struct check *check)
         answered += check->machines[i].has_answered ? 1 : 0;
     }
     readiness_print(check->readiness);
+    pause_print(&check->tool->arena, &check->pause);
     if (check->tool->file) {
         mu_output_format("%zu findings; only the configuration in the file was "
                          "checked, not the nodes\n",
@@ -548,6 +584,7 @@ mu_muster_check_run(struct mu_tool *tool, int argc, char **argv)
             mu_finding_merge(&view, &check->notes);
         }
         check->access = mu_access_summarize_acls(tool, edit.doc);
+        check->pause = mu_pause_limit_find(&view, check->machines, check->machines_count);
         check->readiness = readiness_build(check, &view);
         code = result_print(check);
     }
