@@ -110,6 +110,19 @@ class ThreeNodes(Changes):
         self.assertEqual(self.lab.log("node1", "muster-guard.log").count("disarming"), releases)
         self.assert_undisturbed()
 
+    def test_max_pause(self):
+        def pause():
+            return json.loads(self.tool("check", "--format", "json").stdout)["pause"] or {}
+
+        before = self.digest()
+        self.assertIn("not supported", self.tool("cluster", "max-pause", "1h").stderr)
+        self.change("max-pause 3500ms --dry-run")
+        self.assertEqual(self.digest(), before)
+        self.stepwise("max-pause 3500ms", 2)
+        self.change("max-pause 3500ms", False)
+        self.lab.wait(lambda: pause().get("survives_ms") == 3500, "check shows the new pause")
+        self.assert_undisturbed()
+
     def test_keys(self):
         lab = self.lab
         lab.wait_remotes(["remote1"])

@@ -28,7 +28,7 @@ EXEMPT = {
     # Whole machines; see test_setup.py and test_package.py.
     "cluster init", "cluster join", "cluster add", "cluster remove", "cluster adopt",
     "cluster destroy", "cluster backup", "cluster restore", "cluster web",
-    "cluster link", "cluster rotate-keys",  # See test_corosync.py.
+    "cluster link", "cluster max-pause", "cluster rotate-keys",  # See test_corosync.py.
 }
 
 # Levels that change nothing but the user's own files.

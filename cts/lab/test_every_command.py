@@ -44,6 +44,7 @@ DURATIONS = {
     "schedule preview": ["daily --from {}"],
     "job wait": ["4711 --timeout {}"],
     "cluster add": ["--for {} --dry-run"],
+    "cluster max-pause": ["{} --dry-run"],
     "cluster wait_for_startup": ["{}"],
     "maintenance start": ["resource a --for {} --dry-run"],
     "configure monitor": ["b {} --dry-run"],

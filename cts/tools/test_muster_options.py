@@ -145,7 +145,7 @@ class Options(OnFile):
             if re.search(r"mu_declare_|mu_muster_(configure_put|input_put|draft_merge)|"
                          r"MUSTER_RESTORE", text):
                 text += source("tools/muster/configure/declare.c")
-            if command == "cluster rotate-keys":
+            if command in ("cluster max-pause", "cluster rotate-keys"):
                 text += source("tools/setup/ring.c")
             if command == "job output":
                 text += source("tools/muster/job/job_output_all.c")

@@ -146,6 +146,8 @@ observe_run(struct task *task)
     }
     (void)cmap_get_int32(task->cmap, "config.reload_status", &status);
     mu_field_set(task->reply, "reload_failed", json_boolean(status != CS_OK));
+    mu_field_set(task->reply, "profile",
+                 json_string(mu_token_profile_format(&task->arena, &conf->pace)));
     mu_field_set(task->reply, "members", members);
     mu_field_set(task->reply, "armed", json_boolean(task->node.is_armed));
     mu_field_set(task->reply, "lease_pending", json_boolean(task->node.is_lease_pending));
@@ -261,6 +263,21 @@ link_run(struct task *task)
     return problem || !text ? problem : file_write(task, MU_RING_FILES_CONF, text, strlen(text));
 }
 
+static const char *
+token_run(struct task *task)
+{
+    struct mu_token_profile profile;
+    const char *problem;
+    const char *text;
+
+    if (!mu_token_profile_parse(mu_field_text_or(task->request, "pause", ""), &profile)) {
+        return "has received an invalid token timeout";
+    }
+    text = mu_ringconf_change_token_profile(&task->arena, task->files.text, &profile);
+    problem = conf_validate(task, text);
+    return problem ? problem : file_write(task, MU_RING_FILES_CONF, text, strlen(text));
+}
+
 static struct mu_span
 key_read(struct task *task, const char *suffix)
 {
@@ -363,7 +380,7 @@ clean_run(struct task *task)
 static const struct action actions[] = {
     {"observe", observe_run, false}, {"probe", probe_run, false}, {"link", link_run, false},
     {"witness", witness_run, false}, {"stage", stage_run, false}, {"install", install_run, true},
-    {"restore", restore_run, true},  {"clean", clean_run, true},
+    {"restore", restore_run, true},  {"clean", clean_run, true},  {"token", token_run, false},
 };
 
 static void

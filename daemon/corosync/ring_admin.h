@@ -6,9 +6,10 @@
  *
  * The query is a JSON object. Its "action" is one of:
  *   observe   reply with the report of ring_files.h, a "fault" for each link, the IDs of
- *             Corosync's "members", "reload_failed", "armed" and "lease_pending"
+ *             Corosync's "members", "profile", "reload_failed", "armed" and "lease_pending"
  *   probe     test a link: "link", "addresses", "replaces"
  *   link      write that link to corosync.conf
+ *   token     write the token timeout for a "pause": a duration or a profile
  *   witness   test the next key on the "witness"
  *   stage     write the next "key", in hexadecimal
  *   install   replace the key file with the next key, which must have the "key_id"

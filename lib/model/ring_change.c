@@ -6,6 +6,8 @@
 #include "base/array.h"
 #include "base/ip.h"
 #include "base/text.h"
+#include "base/value.h"
+#include "model/names.h"
 
 enum { LINKS = MU_RINGCONF_LINKS_COUNT_MAX, NO_LINK = MU_RINGCONF_NO_LINK };
 
@@ -397,6 +399,38 @@ is_reload_due(const struct view *view)
 }
 
 static struct mu_ring_step
+token_step(const struct view *view)
+{
+    const struct mu_ring_change *change = view->change;
+    const char *wanted = mu_token_profile_format(view->arena, &change->profile);
+    const struct mu_ring_node *old = FIND(view, !node->profile);
+    const int64_t least_ms = mu_token_profile_detection_ms(&change->profile, change->nodes_count) -
+                             mu_token_profile_token_ms(&change->profile, change->nodes_count);
+    const char *consensus = mu_ringconf_get_setting(change->summary, "totem.consensus", NULL);
+    struct mu_ring_step step = other_links_check(view, NO_LINK, NO_LINK);
+
+    if (step.type != MU_RING_DONE) {
+        return step;
+    }
+    if (old) {
+        return step_make(view, MU_RING_REFUSE,
+                         "node \"%s\" runs a release before 0.5; first upgrade it", old->name);
+    }
+    if (mu_value_number(consensus, least_ms) < least_ms) {
+        return step_make(
+            view, MU_RING_REFUSE,
+            "\"consensus: %s\" is too short for that token timeout; remove it from corosync.conf on all nodes, and run \"corosync-cfgtool -R\"",
+            consensus);
+    }
+    if (!FIND(view, differs(node->profile, wanted))) {
+        return FIND(view, node->unloaded || node->has_reload_failed) ? reload_step(view) : done;
+    }
+    step = step_make(view, MU_RING_WRITE_TOKEN, "set %s", wanted);
+    step.profile = wanted;
+    return step;
+}
+
+static struct mu_ring_step
 links_step(const struct view *view, const struct mu_ring_node *marked)
 {
     const struct mu_ring_node *odd =
@@ -408,6 +442,9 @@ links_step(const struct view *view, const struct mu_ring_node *marked)
             view, MU_RING_REFUSE,
             "the key file of node \"%s\" differs from the running key or from that of another node; first run \"muster cluster rotate-keys\"",
             odd->name);
+    }
+    if (view->change->goal == MU_RING_SET_TOKEN) {
+        return token_step(view);
     }
     if (FIND(view, node->has_reload_failed) &&
         other_links_check(view, NO_LINK, NO_LINK).type == MU_RING_DONE) {
@@ -562,8 +599,15 @@ goal_step(const struct view *view)
 {
     const struct mu_ring_change *change = view->change;
     const struct mu_ring_node *marked = FIND(view, node->file.has_temporary);
-    const struct mu_ring_node *other = FIND(view, differs(node->settings, view->first->settings));
-    const struct mu_ring_node *stale = FIND(view, node->unloaded);
+    /* An interrupted change of the token timeout leaves such differences itself. */
+    const bool is_token = change->goal == MU_RING_SET_TOKEN;
+    const struct mu_ring_node *other =
+        FIND(view, differs(node->settings, view->first->settings) &&
+                       !(is_token && differs(node->profile, view->first->profile)));
+    const struct mu_ring_node *stale =
+        FIND(view, node->unloaded &&
+                       !(is_token &&
+                         mu_names_is_among(node->unloaded, "totem.token totem.token_coefficient")));
 
     if (other) {
         return step_make(
@@ -649,7 +693,11 @@ node_record_step(struct mu_ring_node *node, const struct mu_ring_step *step)
             node->file.temporary = link->number;
             node->file.replaced = link->replaces;
         }
+    } else if (step->type == MU_RING_WRITE_TOKEN) {
+        node->profile = node->settings = step->profile;
+        node->unloaded = "totem.token";
     } else if (step->type == MU_RING_RELOAD) {
+        node->unloaded = NULL;
         node->running = node->file;
         node->has_reload_failed = false;
         node->running_key = node->key;

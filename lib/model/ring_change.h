@@ -2,7 +2,7 @@
 #ifndef MU_MODEL_RING_CHANGE_H
 #define MU_MODEL_RING_CHANGE_H
 
-/* Ring change: computes the next step of a change of Corosync's links or key.
+/* Ring change: computes the next step of a change of Corosync's links, key or token timeout.
  *
  * The step depends only on the goal and on what the nodes report, so any node can resume a change.
  * A reload applies each node's own files. It adds and removes links, but rejects a new address on
@@ -26,6 +26,7 @@ struct mu_ring_node {
     enum mu_ring_presence presence; /* The other members are valid only if it is present. */
     const char *settings;           /* As in struct mu_ringconf_summary. */
     const char *options;            /* Likewise. */
+    const char *profile;            /* From mu_token_profile_format(); null before release 0.5. */
     const char *unloaded; /* A setting, other than a link, whose running value differs; or null. */
     struct mu_ringconf_links file;
     struct mu_ringconf_links running;
@@ -46,13 +47,15 @@ enum mu_ring_goal_type {
     MU_RING_CHANGE_ADDRESSES,
     MU_RING_ROTATE_KEYS,
     MU_RING_ABORT_ROTATION,
+    MU_RING_SET_TOKEN,
 };
 
 struct mu_ring_change {
     enum mu_ring_goal_type goal;
-    int link;               /* Or MU_RINGCONF_NO_LINK, to select it automatically. */
-    const char **addresses; /* Indexed like the nodes; null keeps an address. */
-    bool is_forced;         /* Nodes that are down are left out. */
+    int link;                        /* Or MU_RINGCONF_NO_LINK, to select it automatically. */
+    const char **addresses;          /* Indexed like the nodes; null keeps an address. */
+    bool is_forced;                  /* Nodes that are down are left out. */
+    struct mu_token_profile profile; /* For SET_TOKEN. */
 
     struct mu_ring_node *nodes; /* In the order of the nodelist. */
     uint32_t nodes_count;
@@ -75,6 +78,7 @@ enum mu_ring_step_type {
     MU_RING_PROBE_LINK,
     MU_RING_PROBE_WITNESS,
     MU_RING_WRITE_LINK, /* This step and the following ones change something. */
+    MU_RING_WRITE_TOKEN,
     MU_RING_RELOAD,
     MU_RING_STAGE_KEY,
     MU_RING_INSTALL_KEY,
@@ -88,6 +92,7 @@ struct mu_ring_step {
     const char *text;             /* The action; for REFUSE and WAIT, the cause and the remedy. */
     struct mu_ringconf_link link; /* For PROBE_LINK and WRITE_LINK. */
     const char *key;              /* The new key, for PROBE_WITNESS, INSTALL_KEY and RESTORE_KEY. */
+    const char *profile;          /* For WRITE_TOKEN. */
 };
 
 /* Returns whether Corosync reads the key file with these settings. */

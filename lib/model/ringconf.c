@@ -1120,6 +1120,13 @@ ping_timers_add(struct mu_arena *arena, char *text, unsigned links)
     return edit_apply(arena, text, &edit);
 }
 
+char *
+mu_ringconf_change_token_profile(struct mu_arena *arena, const char *text,
+                                 const struct mu_token_profile *profile)
+{
+    return ping_timers_add(arena, mu_ringconf_set_token_profile(arena, text, profile), ~0U);
+}
+
 uint16_t
 mu_ringconf_get_link_port(struct mu_arena *arena, const char *text, int link)
 {

@@ -140,4 +140,8 @@ MU_NODISCARD int mu_ringconf_set_link(struct mu_arena *arena, const char *text,
                                       const struct mu_ringconf_link *link, char **ret_text,
                                       struct mu_errbuf *err);
 
+/* Sets the profile in a complete file, with the ping timeouts that its links need. */
+char *mu_ringconf_change_token_profile(struct mu_arena *arena, const char *text,
+                                       const struct mu_token_profile *profile);
+
 #endif /* MU_MODEL_RINGCONF_H */

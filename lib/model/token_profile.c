@@ -4,9 +4,13 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "base/text.h"
+
 /* A busy machine delays the token as a slow network does, so the timeout allows this many round
  * trips. */
 enum { ROUND_TRIPS = 50 };
+
+enum { DURATION_MS_MIN = 1000, DURATION_MS_MAX = 120000 };
 
 static const struct mu_token_profile paces[] = {
     {"fast", 300, 50},
@@ -33,6 +37,25 @@ mu_token_profile_choose(const char *name, uint32_t round_trip_us, struct mu_toke
         }
     }
     return false;
+}
+
+bool
+mu_token_profile_parse(const char *text, struct mu_token_profile *ret_profile)
+{
+    int64_t token_ms;
+
+    if (mu_text_parse_user_duration(text, &token_ms) < 0) {
+        return mu_token_profile_choose(text, 0, ret_profile);
+    }
+    *ret_profile = (struct mu_token_profile){.token_ms = (uint32_t)token_ms};
+    return token_ms >= DURATION_MS_MIN && token_ms <= DURATION_MS_MAX;
+}
+
+const char *
+mu_token_profile_format(struct mu_arena *arena, const struct mu_token_profile *profile)
+{
+    return mu_text_make(arena, "token: %u, token_coefficient: %u (%s)", profile->token_ms,
+                        profile->step_ms, profile->name ? profile->name : "custom");
 }
 
 uint32_t

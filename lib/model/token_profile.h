@@ -12,6 +12,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/arena.h"
+
 struct mu_token_profile {
     const char *name;  /* The selected profile; null: not specified. */
     uint32_t token_ms; /* 0: not set. */
@@ -35,6 +37,12 @@ enum {
  * False: there is no such profile. */
 bool mu_token_profile_choose(const char *name, uint32_t round_trip_us,
                              struct mu_token_profile *ret_pace);
+
+/* Accepts a profile, or a duration from 1 s to 2 min that holds for any number of nodes. */
+bool mu_token_profile_parse(const char *text, struct mu_token_profile *ret_profile);
+
+/* Returns the settings as a string on 'arena', by which nodes are compared. */
+const char *mu_token_profile_format(struct mu_arena *arena, const struct mu_token_profile *profile);
 
 /* Returns the shortest token timeout that such a network allows. */
 uint32_t mu_token_profile_min_ms(uint32_t round_trip_us);

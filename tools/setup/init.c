@@ -7,7 +7,9 @@
 
 #include "base/array.h"
 #include "base/limits.h"
+#include "base/seconds.h"
 #include "base/text.h"
+#include "sys/hypervisor.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
@@ -320,6 +322,12 @@ print_plan(const struct init *init)
                      "  node %s, address %s\n",
                      init->conf.cluster_name, init->node.name, init->address);
     print_token_profile(&init->conf);
+    if (mu_hypervisor_is_present()) {
+        mu_output_format(
+            "  this is a virtual machine: a snapshot or migration that pauses it for more than %s\n"
+            "    can get it fenced; to allow more, run \"muster cluster max-pause TIME\" later\n",
+            mu_seconds_format(&init->machine.tool->arena, init->conf.pace.token_ms));
+    }
     if (init->conf.device_host) {
         mu_output_format("  use the quorum device on %s (the connection is not encrypted)\n",
                          init->conf.device_host);

@@ -45,6 +45,7 @@ static const struct command {
     {"cluster adopt", mu_setup_adopt_run, false, PLACE_PACKAGE},
     {"cluster destroy", mu_setup_destroy_run, false, PLACE_ANY},
     {"cluster link", mu_setup_link_run, true, PLACE_MEMBER},
+    {"cluster max-pause", mu_setup_max_pause_run, true, PLACE_MEMBER},
     {"cluster rotate-keys", mu_setup_rotate_keys_run, true, PLACE_MEMBER},
     {"cluster backup", mu_setup_backup_run, true, PLACE_MEMBER},
     {"cluster restore", mu_setup_restore_run, true, PLACE_PACKAGE},

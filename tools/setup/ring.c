@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Ring: the commands "cluster link" and "cluster rotate-keys"; see muster-corosync(8). */
+/* Ring: the commands "cluster link", "max-pause" and "rotate-keys"; see muster-corosync(8). */
 
 #include <fcntl.h>
 #include <string.h>
@@ -7,6 +7,7 @@
 
 #include "base/array.h"
 #include "base/ip.h"
+#include "base/seconds.h"
 #include "doc/doc_query.h"
 #include "model/ip_params.h"
 #include "sys/clock.h"
@@ -278,6 +279,41 @@ mu_setup_link_run(struct mu_tool *tool, int argc, char **argv)
                        : strcmp(verb, "add") == 0 ? MU_RING_ADD_LINK
                                                   : MU_RING_CHANGE_ADDRESSES;
     return link_change_run(&ring, is_removal ? 0 : argc - 1, argv + 1);
+}
+
+int
+mu_setup_max_pause_run(struct mu_tool *tool, int argc, char **argv)
+{
+    RING_AUTO struct mu_setup_ring ring = {0};
+    struct mu_token_profile profile;
+    int code;
+
+    if (argc != 1 || !mu_token_profile_parse(argv[0], &profile)) {
+        int64_t pause_ms;
+
+        return argc == 1 && mu_text_parse_user_duration(argv[0], &pause_ms) == 0
+                   ? mu_tool_fail(tool, "a pause of \"%s\" is not supported; specify 1s to 2min",
+                                  argv[0])
+                   : mu_tool_usage(
+                         tool,
+                         "expected one duration, or fast, normal or patient; \"muster check\" shows the current value");
+    }
+    code = mu_setup_ring_open(tool, &ring);
+    ring.pause = argv[0];
+    ring.change.goal = MU_RING_SET_TOKEN;
+    ring.change.profile = profile;
+    code = code ? code : mu_setup_ring_run_steps(&ring);
+    if (!code) {
+        const uint32_t lost_ms = mu_token_profile_detection_ms(&profile, ring.conf.nodes_count);
+
+        result_print(
+            &ring,
+            mu_text_make(
+                &tool->arena,
+                "; a failover now takes at least %s; \"muster check\" shows whether another setting limits the pause",
+                mu_seconds_format(&tool->arena, lost_ms)));
+    }
+    return code;
 }
 
 /* ---- A node that has booted with the wrong key of an unfinished rotation ---- */

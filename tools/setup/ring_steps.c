@@ -124,7 +124,7 @@ mu_setup_ring_observe(struct mu_setup_ring *ring)
 
         node_read(ring, machines, i);
         if (mu_field_text_equals(ring->nodes, "local", node->name) && node->settings &&
-            strcmp(node->settings, ring->summary.settings) != 0) {
+            !ring->pause && strcmp(node->settings, ring->summary.settings) != 0) {
             code =
                 mu_tool_fail(ring->tool, "corosync.conf has changed meanwhile; repeat the command");
         }
@@ -467,6 +467,9 @@ step_perform(struct run *run, const struct mu_ring_step *step)
                                      "link", step->link.number, "addresses", step->link.addresses,
                                      "replaces", step->link.replaces),
                            is_probe);
+    case MU_RING_WRITE_TOKEN:
+        return action_send(
+            run, json_pack("{s:s, s:s}", "action", "token", "pause", run->ring->pause), false);
     case MU_RING_PROBE_WITNESS:
         return action_send(
             run, json_pack("{s:s, s:s}", "action", "witness", "witness", run->ring->witness), true);

@@ -16,6 +16,7 @@ struct mu_setup_ring {
     struct mu_ringconf_summary summary;
     struct mu_ring_change change;
     const char *witness; /* Its address, or null. */
+    const char *pause;   /* The argument of "cluster max-pause", or null. */
     json_t *nodes;       /* The newest response to the request "nodes". */
     json_t *replies;     /* All reports, because the steps borrow from them. */
     bool *was_armed;     /* Indexed like the nodes. */

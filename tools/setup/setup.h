@@ -30,6 +30,7 @@ mu_tool_function mu_setup_remove_run;
 mu_tool_function mu_setup_adopt_run;
 mu_tool_function mu_setup_destroy_run;
 mu_tool_function mu_setup_link_run;
+mu_tool_function mu_setup_max_pause_run;
 mu_tool_function mu_setup_rotate_keys_run;
 mu_tool_function mu_setup_backup_run;
 mu_tool_function mu_setup_restore_run;

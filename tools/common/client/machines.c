@@ -199,6 +199,7 @@ mu_machines_read_ring_node(const char *name, const json_t *report)
         .presence = mu_field_text(report, "settings") ? MU_RING_PRESENT : MU_RING_SILENT,
         .settings = mu_field_text(report, "settings"),
         .options = mu_field_text(report, "options"),
+        .profile = mu_field_text(report, "profile"),
         .unloaded = mu_field_text(report, "unloaded"),
         .has_reload_failed = mu_field_is_true(report, "reload_failed"),
         .is_lease_pending = mu_field_is_true(report, "lease_pending"),
