@@ -117,6 +117,12 @@ mu_failure_mark_next(const struct mu_pair *attributes, uint32_t count, uint32_t 
     return false;
 }
 
+bool
+mu_failure_mark_is_repaired(const struct mu_failure_mark *mark)
+{
+    return mark->phase > MU_SERIES_HOLDING && mark->retries > 0 && mark->uptime_ms == 0;
+}
+
 int64_t
 mu_failure_backoff_ms(const struct mu_config *config, uint32_t primitive, int64_t now_ms)
 {

@@ -62,6 +62,10 @@ struct mu_failure_mark mu_failure_mark_find(const struct mu_pair *attributes, ui
 bool mu_failure_mark_next(const struct mu_pair *attributes, uint32_t count, uint32_t *cursor,
                           struct mu_failure_mark *ret_mark);
 
+/* Returns whether the retries of a series all failed to start, and the resource has since run for
+ * its hold time. Unlike a crash loop, that leaves no reason to expect another failure. */
+bool mu_failure_mark_is_repaired(const struct mu_failure_mark *mark);
+
 /* Returns the failure-backoff of 'primitive', or 0. */
 int64_t mu_failure_backoff_ms(const struct mu_config *config, uint32_t primitive, int64_t now_ms);
 

@@ -259,8 +259,8 @@ is_unrecovered(const struct report *report, const struct mu_tree_item *instance,
         (failing_observer_find(report, instance) || is_check_unconfirmed(report, instance))) {
         return true;
     }
-    if (mark->phase == MU_SERIES_SUSPECT && mark->retries > 0 && mark->uptime_ms == 0) {
-        return false; /* No earlier retry ran at all, so the hold time has shown the repair. */
+    if (mu_failure_mark_is_repaired(mark)) {
+        return false;
     }
     return (mark->phase == MU_SERIES_HOLDING || mark->phase == MU_SERIES_SUSPECT) &&
            instance->index != MU_CONFIG_NONE &&

@@ -214,7 +214,8 @@ marked_obstacles_add(struct mu_arena *arena, const struct mu_status *status,
 
         while (mu_failure_mark_next(node->attributes, node->attributes_count, &at, &mark)) {
             if (mark.kind == MU_MARK_DRILL ||
-                (mark.kind == MU_MARK_SERIES && mark.count >= MU_FAILURE_LOOP_COUNT)) {
+                (mark.kind == MU_MARK_SERIES && mark.count >= MU_FAILURE_LOOP_COUNT &&
+                 !mu_failure_mark_is_repaired(&mark))) {
                 *mu_vec_add(arena, &all) = (struct mu_audit_obstacle){
                     .resource = mu_arena_strndup(arena, mark.resource, strcspn(mark.resource, ":")),
                     .node = node->name,
