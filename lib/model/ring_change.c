@@ -404,6 +404,7 @@ token_step(const struct view *view)
     const struct mu_ring_change *change = view->change;
     const char *wanted = mu_token_profile_format(view->arena, &change->profile);
     const struct mu_ring_node *old = FIND(view, !node->profile);
+    const struct mu_ring_node *stale = FIND(view, node->unloaded || node->has_reload_failed);
     const int64_t least_ms = mu_token_profile_detection_ms(&change->profile, change->nodes_count) -
                              mu_token_profile_token_ms(&change->profile, change->nodes_count);
     const char *consensus = mu_ringconf_get_setting(change->summary, "totem.consensus", NULL);
@@ -423,7 +424,7 @@ token_step(const struct view *view)
             consensus);
     }
     if (!FIND(view, differs(node->profile, wanted))) {
-        return FIND(view, node->unloaded || node->has_reload_failed) ? reload_step(view) : done;
+        return stale ? reload_step(view) : done;
     }
     step = step_make(view, MU_RING_WRITE_TOKEN, "set %s", wanted);
     step.profile = wanted;
