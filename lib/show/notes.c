@@ -766,7 +766,7 @@ note_result(struct pass *pass, const struct mu_state_history *one)
         : one->rc == 7                      ? "not running"
                                             : "failed",
         one->exec_ms, *exit_reason ? ": " : "", exit_reason);
-    if (!is_good) {
+    if (!is_good && !is_unconfirmed(pass->state, one)) {
         history->trigger = link;
         mu_timeline_begin(history->timeline, link.id, node, one->op.resource,
                           pass->sight->wall_ms);
