@@ -12,7 +12,7 @@
         <nvpair id="threshold" name="migration-threshold" value="3"/>
         <nvpair id="backoff" name="failure-backoff" value="10s"/>
       </meta_attributes>
-      <primitive id="address" class="ocf" provider="sim" type="Work">
+      <primitive id="address" class="ocf" provider="muster" type="ip">
       </primitive>
       <primitive id="web" class="systemd" type="Work">
         <meta_attributes id="web-meta">

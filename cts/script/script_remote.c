@@ -83,11 +83,15 @@ member_act(struct mu_sim *sim, uint32_t member, char *const *words, unsigned cou
         crowd_configure(sim, member, strtoul(words[2], NULL, 10));
         return true;
     }
-    if (strcmp(words[0], "attribute") == 0 && count == 4) {
+    if (strcmp(words[0], "attribute") == 0 && count >= 4) {
         event.request = (struct mu_request){.type = MU_REQUEST_ATTRIBUTE,
                                             .node = sim->nodes[member].name,
                                             .name = mu_arena_strdup(&sim->world.arena, words[2]),
                                             .value = mu_arena_strdup(&sim->world.arena, words[3])};
+        for (unsigned i = 4; i < count; i++) {
+            event.request.value =
+                mu_text_make(&sim->world.arena, "%s %s", event.request.value, words[i]);
+        }
     } else if (strcmp(words[0], "fence-remote") == 0 && count == 3) {
         event.request = (struct mu_request){.type = MU_REQUEST_FENCE,
                                             .node = mu_arena_strdup(&sim->world.arena, words[2])};

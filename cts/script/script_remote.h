@@ -13,7 +13,7 @@
  *   remote NAME slow         a stop takes 90 s there
  *   remote NAME stuck|ok     every stop fails there; it succeeds again
  *   plant SERVICE MACHINE    the service runs there, unknown to the cluster
- *   attribute NODE NAME VALUE
+ *   attribute NODE NAME VALUE...
  *                            sets a transient attribute of a member
  *   fence-remote NODE NAME   a client of the member asks for the fencing of that node
  *   refresh-remote NODE SERVICE NAME

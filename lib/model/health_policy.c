@@ -194,6 +194,9 @@ mu_health_policy_record(struct mu_health_policy *policy, const struct mu_health_
         pass_record(policy, was_waiting && result->exec_ms > check->patience_ms, now);
     } else if (outcome == MU_HEALTH_CANNOT_RUN) {
         policy->verdict = MU_HEALTH_UNKNOWN;
+    } else if (remedies->is_cut_off) {
+        policy->failures = 0;
+        policy->verdict = MU_HEALTH_CUT_OFF;
     } else if (policy->endurance.outcome != MU_HEALTH_PASS) {
         policy->failures = is_still_futile(policy, remedies, now)
                                ? 0
@@ -260,6 +263,9 @@ mu_health_policy_explain(struct mu_arena *arena, const struct mu_health_policy *
                             grace_s, cause);
     case MU_HEALTH_UNKNOWN:
         return mu_text_make(arena, "health check cannot be run: %s", cause);
+    case MU_HEALTH_CUT_OFF:
+        return mu_text_make(arena, "health check fails while the link of the address is lost: %s",
+                            cause);
     case MU_HEALTH_SLOW:
         return mu_text_make(arena, "health check is slow: the response takes more than %lld s",
                             (long long)check->patience_ms / 1000);

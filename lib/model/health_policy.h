@@ -27,6 +27,7 @@ enum mu_health_verdict {
     MU_HEALTH_IN_GRACE, /* It fails and has never passed; nothing is recovered yet. */
     MU_HEALTH_UNKNOWN,  /* It cannot be run. */
     MU_HEALTH_SLOW,     /* The server is alive, but needs longer than the check's patience. */
+    MU_HEALTH_CUT_OFF,  /* It fails, and a lost link explains that. */
     MU_HEALTH_ENDURED,  /* It fails, and no recovery is expected to help. */
     MU_HEALTH_FAILED,
 };
@@ -35,6 +36,7 @@ enum mu_health_verdict {
 struct mu_health_remedies {
     bool may_endure;
     bool is_address; /* The cluster does not start the service that the check tests. */
+    bool is_cut_off; /* Its address has no carrier here; the scheduler moves it if that helps. */
     bool has_failed_here;
     bool has_failed_elsewhere;
     bool has_start_failed_elsewhere;

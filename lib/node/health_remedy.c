@@ -66,6 +66,23 @@ is_unable_to_start(const struct mu_state *state, const struct mu_state_node *nod
             mu_text_equal(failure->op.name, "start"));
 }
 
+/* Returns whether an address in the group of 'primitive' has no carrier on 'node'. */
+static bool
+is_cut_off(const struct mu_config *config, const struct mu_state_node *node, uint32_t primitive)
+{
+    const char *links = mu_state_get_attribute(node, MU_ADDRESS_LINK_ATTRIBUTE);
+
+    for (uint32_t i = 0; links && i < config->resources_count; i++) {
+        if (mu_config_outermost(config, i) == mu_config_outermost(config, primitive) &&
+            mu_address_link_classify(config, i) == MU_ADDRESS_FOLLOWING &&
+            mu_address_link_parse(links, config->resources[i].id).state >=
+                MU_ADDRESS_LINK_NO_CARRIER) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* If the scheduler knows a further obstacle, the start fails once, and its retry endures. */
 static bool
 may_take_over(struct mu_core *core, const struct mu_state_node *node, uint32_t primitive)
@@ -75,7 +92,8 @@ may_take_over(struct mu_core *core, const struct mu_state_node *node, uint32_t p
         .config = state->config, .resource = primitive, .now_ms = core->wall_ms};
 
     if (node->state != MU_NODE_STATE_ACTIVE || mu_safety_is_said_of(state, node, "standby") ||
-        mu_safety_is_said_of(state, node, "maintenance")) {
+        mu_safety_is_said_of(state, node, "maintenance") ||
+        is_cut_off(state->config, node, primitive)) {
         return false;
     }
     context.node = mu_state_node_status(state, node->id, &core->scratch);
@@ -90,7 +108,9 @@ mu_health_remedy_list(struct mu_core *core, uint32_t node_id, const char *resour
     const struct mu_state *state = &core->state;
     const struct mu_config *config = state->config;
     const uint32_t primitive = mu_state_find_primitive(config, resource);
-    struct mu_health_remedies found = {.is_address = mu_address_link_classify(config, primitive) !=
+    const struct mu_state_node *own = mu_state_find_node(state, node_id);
+    struct mu_health_remedies found = {.is_cut_off = own && is_cut_off(config, own, primitive),
+                                       .is_address = mu_address_link_classify(config, primitive) !=
                                                      MU_ADDRESS_NONE};
 
     /* A restart might repair a service that has worked, but adding an address again cannot. */
