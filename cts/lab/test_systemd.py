@@ -430,8 +430,10 @@ class ExclusiveUnits(unittest.TestCase):
         self.two.wait(f'test -z "$({self.PROCESSES})"', "the second instance is stopped")
         self.assertEqual(self.settle(self.one), before)
 
-    def test_3_a_move_leaves_no_process_and_needs_no_dbus(self):
+    def test_3_an_idle_service_and_a_move_without_dbus_cause_no_failure(self):
         self.settle(self.one)
+        self.one.run("kill $(systemctl show -P MainPID app)")
+        self.one.wait("systemctl is-active app | grep -x inactive", "the service is idle")
         self.one.run("bash -c ': </dev/tcp/127.0.0.1/7000' && systemctl daemon-reexec && "
                      "systemctl stop --job-mode=ignore-dependencies dbus.socket dbus.service && "
                      "muster --wait node standby node1")

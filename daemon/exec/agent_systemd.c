@@ -663,6 +663,25 @@ has_cluster_trigger(const struct mu_agent_systemd_op *op)
     return false;
 }
 
+/* A service that has exited cleanly is still available through its socket. */
+static bool
+is_idle(const struct mu_agent_systemd_op *op)
+{
+    const char *directory = op->systemd->config.drop_in_folder;
+
+    if (!op->is_exclusive || !op->is_recurring || strcmp(op->state.active_state, "inactive") != 0 ||
+        strcmp(op->state.load_state, "loaded") != 0 || !mu_agent_unit_is_taken(directory, op->unit)) {
+        return false;
+    }
+    for (char *const *source = op->triggers.sources; source && *source; source++) {
+        if (mu_text_equal_or_null(strrchr(*source, '.'), ".socket") &&
+            mu_agent_unit_is_taken(directory, *source)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 stop_judge(struct mu_agent_systemd_op *op, bool is_moving)
 {
@@ -715,8 +734,13 @@ processes_kill(struct mu_agent_systemd_op *op)
 static void
 daemon_judge(struct mu_agent_systemd_op *op, bool has_processes)
 {
+    const bool is_forking = strcmp(op->state.type, "forking") == 0;
     struct mu_agent_gate *gate = gate_find(op);
 
+    /* The process that such a unit has lost might have been a helper, which a start does not leave. */
+    if (gate && op->verb == VERB_START && !is_forking) {
+        gate->has_daemon = false;
+    }
     if (gate && gate->has_daemon && !has_processes) {
         /* A restart might have begun since the state was read. */
         if (op->empty_wall_ms != op->state.active_wall_ms || op->state.queued_job != 0) {
@@ -728,9 +752,10 @@ daemon_judge(struct mu_agent_systemd_op *op, bool has_processes)
         op_result(op, MU_OP_END_EXITED, 1);
         return;
     }
-    if (gate && has_processes && strcmp(op->state.active_state, "active") == 0) {
-        gate->has_daemon |= strcmp(op->state.type, "forking") == 0 ||
-                            mu_clock_wall_ms() - op->state.active_wall_ms >= DAEMON_AGE_MS;
+    if (gate && has_processes && op->state.queued_job == 0) {
+        gate->has_daemon |= is_forking
+                                ? strcmp(op->state.sub_state, "running") == 0
+                                : mu_clock_wall_ms() - op->state.active_wall_ms >= DAEMON_AGE_MS;
     }
     op_result(op, MU_OP_END_EXITED, 0);
 }
@@ -766,7 +791,7 @@ on_processes(sd_bus_message *message, void *user, sd_bus_error *error)
 static void
 states_judge(struct mu_agent_systemd_op *op)
 {
-    bool is_running = is_active(op);
+    bool is_running = is_active(op) || is_idle(op);
     bool is_moving = (strcmp(op->state.active_state, "activating") == 0 ||
                       strcmp(op->state.active_state, "deactivating") == 0) &&
                      strcmp(op->state.sub_state, "auto-restart") != 0 && !has_crashed(op);
@@ -782,7 +807,7 @@ states_judge(struct mu_agent_systemd_op *op)
     if (is_running) {
         mu_agent_watch_set(&op->systemd->watches, op->systemd->bus,
                            op->unit_path, op->resource);
-        if (op->state.remains && gate_find(op)) {
+        if (op->state.remains && is_active(op) && gate_find(op)) {
             op_step_soon(op, STEP_PROCESSES, 0);
         } else {
             op_result(op, MU_OP_END_EXITED, 0);
