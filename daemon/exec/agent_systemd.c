@@ -893,6 +893,23 @@ states_decide(struct mu_agent_systemd_op *op)
     }
 }
 
+/* Once this daemon has a stop job, systemd holds back the jobs of the units that precede it. A stop
+ * is then requested again, without that order. A start needs its order, so it fails. */
+static void
+job_await(struct mu_agent_systemd_op *op)
+{
+    if (op->systemd->is_stopping && op->verb == VERB_STOP && !op->is_urged) {
+        op->job_path[0] = '\0';
+        op_step_soon(op, STEP_JOB, 0);
+    } else if (op->systemd->is_stopping && op->verb == VERB_START &&
+               mu_names_is_among(op->state.active_state, "inactive failed")) {
+        op_reason(op, "systemd does not start %s while the cluster daemon stops", op->unit);
+        op_result(op, MU_OP_END_EXITED, 1);
+    } else {
+        op_step_soon(op, STEP_JOB, JOB_POLL_MS);
+    }
+}
+
 static int
 on_states(sd_bus_message *message, void *user, sd_bus_error *error)
 {
@@ -907,7 +924,7 @@ on_states(sd_bus_message *message, void *user, sd_bus_error *error)
         op_reason(op, "systemd's reply for %s is invalid", op->unit);
         op_result(op, MU_OP_END_ERROR, 1);
     } else if (op->step == STEP_JOB && op->state.queued_job != 0) {
-        op_step_soon(op, STEP_JOB, JOB_POLL_MS);
+        job_await(op);
     } else if (op->step != STEP_LOOK) {
         op->job_path[0] = '\0';
         op->step = STEP_JUDGE;
