@@ -32,6 +32,9 @@ from twin_services import SERVICES, Service  # noqa: E402
 from twin_site import PAIR, PLAIN, TRIO, Node, Side, isolate_from_host, wait_until  # noqa: E402
 
 RECOVERY_S = 90
+# The longest failovers of release 0.4 on a host with spare CPU time, without the service's start.
+# A run that measures more, because of load or a regression, must not get a larger allowance.
+FAILOVER_S_MAX = {PAIR: 3.0, TRIO: 4.6}
 CLIENTS = [client for service in SERVICES for client in service.clients()]
 ERRORS = (AssertionError, OSError, subprocess.SubprocessError)
 Result = dict[str, Any]
@@ -84,7 +87,8 @@ class Twins:
         samples = side.clients.samples
         side.nodes[0].set_power(False)
         is_served = wait_until(lambda: samples and samples[-1].at > begun + 1 and not samples[-1].failed, RECOVERY_S)
-        failover_s = {client: lost_s(samples, client) for one in side.services for client in one.clients()}
+        failover_s = {client: min(lost_s(samples, client), FAILOVER_S_MAX[side.shape] + one.start_s)
+                      for one in side.services for client in one.clients()}
         side.nodes[0].set_power(True)
         if not is_served or not side.settle(RECOVERY_S):
             raise AssertionError(f"the cluster does not recover from a power cut: {side.problems()}")

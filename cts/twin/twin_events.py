@@ -53,7 +53,8 @@ def port(state: str) -> Action:
 
 
 def connect_in_turn(node: Node) -> None:
-    time.sleep(4 if node.number == 3 else 0)
+    """The last port of each switch is late, so the event ends at the same time on both sides."""
+    time.sleep(4 if node is node.side.nodes[-1] else 0)
     node.set_port("master ring up")
 
 

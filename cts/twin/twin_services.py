@@ -12,6 +12,7 @@ class Service(NamedTuple):
     port: int
     paths: tuple[str, ...]  # Each has an HTTP client. "muster protect" checks the first.
     files: dict[str, str]
+    start_s: float = 0  # The time from its start to its first answer.
 
     def clients(self) -> list[str]:
         return [self.unit + path for path in self.paths]
@@ -30,5 +31,5 @@ SERVICES = [
                         " timeout client 10s\n http-request return status 200\n",
         "etc/systemd/system/slow.service":
             "[Unit]\nAfter=network.target\n[Install]\nWantedBy=multi-user.target\n[Service]\n"
-            "ExecStart=/bin/sh -c 'sleep 12; exec /usr/sbin/haproxy -db -f /etc/slow.cfg'\n"}),
+            "ExecStart=/bin/sh -c 'sleep 12; exec /usr/sbin/haproxy -db -f /etc/slow.cfg'\n"}, start_s=12),
 ]
