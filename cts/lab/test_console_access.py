@@ -24,7 +24,7 @@ primitive db {DUMMY} params password=s3cret-old op monitor interval=60s
 alert mail /bin/true attributes smtp_password=s3cret-alert
 role admin write xpath:/cib
 role look read xpath:/cib
-role webmaster read xpath:/cib write ref:web
+role webmaster read xpath:/cib write ref:web deny xpath:"//*[starts-with(@id,'unseen')]"
 role narrow read ref:power read xpath://nodes
 acl_target anna admin
 acl_target bert look
@@ -216,6 +216,16 @@ class Access(ConsoleTest):
                     self.assertEqual(code == 0, name in changeable, name)
                     self.good("resource", "start", name, node="node2")
                 self.settle("node2")
+
+    def test_a_preview_counts_the_stops_of_hidden_resources(self):
+        self.use_acls(True)
+        self.addCleanup(self.good, "--wait", "--force", "configure", "delete", "unseen", node="node2")
+        self.good("--wait", "configure", "load", "update", "-", node="node2",
+                  text="primitive unseen ocf:heartbeat:Dummy\norder unseen-last web unseen")
+        preview = self.answer("carl", "/api/do", {"do": "stop", "resource": "web"})
+        self.assertIn("1 resource that your roles hide", self.console.value(
+            f"""{MODULE % 'preview'}.then(({{previewOf}}) =>
+                previewOf({{remarks: [], ...{json.dumps(preview)}}})({{hasVerdict: true}})[1].textContent)"""))
 
     def test_updates_arrive_although_acls_hide_them_from_the_server(self):
         self.use_acls(True)

@@ -12,6 +12,7 @@ import {difference, link, nodeLink, pager, stateMark, table} from "./widgets.js"
 
 const KINDS = ["ends", "pauses", "migrates", "begins"]; /* The worst first. */
 const NOTES_MAX = 5;
+const HIDDEN_NAME = "...";
 
 const lengthOf = one => (one.end_ms ?? one.begin_ms) - one.begin_ms;
 const timeOf = one => `${one.measured ? "about" : "at most"} ${duration(lengthOf(one))}`;
@@ -53,9 +54,11 @@ function verdictOf(answer, services, steps) {
   const stops = ends.filter(one => !one.promotion);
   const doubt = answer.partial ? " The preview is incomplete: further resources might be affected." : "";
   const atRisk = (answer.disruptions ?? []).filter(one => one.kind === "possible-fence");
+  const hidden = (answer.disruptions ?? []).filter(one => one.kind === "stop" && one.resource === HIDDEN_NAME);
   const losses = [
     atRisk.length && `${count(atRisk.length, "node")} might be fenced.`,
     stops.length && `${count(stops.length, "resource")} will stop.`,
+    hidden.length && `${count(hidden.length, "resource")} that your roles hide will be stopped or restarted.`,
     stops.length < ends.length && `${count(ends.length - stops.length, "resource")} will have no promoted instance.`,
     blocker && `${count(pauses.length, "resource")} will be interrupted, possibly until ${blocker} is fenced.`,
     pauses.length && !blocker &&
