@@ -256,9 +256,10 @@ command_execute(int report_fd)
     (void)!fchown(ends[1], self.session.uid, self.session.gid);
     mu_job_run_format_env_marker(self.order.number, marker);
     mu_job_confine_update_ceiling(&self.confinement);
-    self.shm = (struct mu_job_shm){.confinement = &self.confinement, .uid = self.session.uid};
+    self.shm = (struct mu_job_shm){.confinement = &self.confinement,
+                                   .uid = self.session.uid,
+                                   .started_ms = mu_clock_wall_ms()};
     self.has_filled_shm = false;
-    (void)clock_gettime(CLOCK_REALTIME_COARSE, &self.shm.started);
     pid = mu_job_command_start(&(struct mu_job_command){.order = &self.order,
                                                         .session = &self.session,
                                                         .confinement = &self.confinement,

@@ -15,6 +15,7 @@ enum {
     RESERVE_MAX = 32 << 20,
     RESERVE_DIVISOR = 16,
     DEPTH_MAX = 16,
+    TICK_MS_MAX = 10, /* The times of files lag by up to one tick of the kernel. */
     FILE_SIZE_MIN = 1 << 20,
     BLOCK_SIZE = 512, /* The unit of stx_blocks. */
 };
@@ -52,8 +53,7 @@ is_of_run(const struct mu_job_shm *run, const struct statx *file)
 
     return S_ISREG(file->stx_mode) && file->stx_uid == run->uid &&
            file->stx_blocks >= FILE_SIZE_MIN / BLOCK_SIZE &&
-           (created.tv_sec == run->started.tv_sec ? (long)created.tv_nsec >= run->started.tv_nsec
-                                                  : created.tv_sec > run->started.tv_sec);
+           created.tv_sec * 1000 + created.tv_nsec / 1000000 >= run->started_ms - TICK_MS_MAX;
 }
 
 /* The kernel grants a write lease only on a file that no other process has open or mapped. */

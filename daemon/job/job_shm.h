@@ -12,14 +12,13 @@
 
 #include <stdbool.h>
 #include <sys/types.h>
-#include <time.h>
 
 #include "daemon/job/job_confine.h"
 
 struct mu_job_shm {
     const struct mu_job_confinement *confinement;
     uid_t uid;
-    struct timespec started; /* By CLOCK_REALTIME_COARSE, as the times of files. */
+    int64_t started_ms; /* By the wall clock. */
 };
 
 /* Returns whether /dev/shm is all but full, and would not be without the files of the run. */
