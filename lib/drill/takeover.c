@@ -232,7 +232,8 @@ unit_starter_review(struct mu_takeover *takeover, const struct mu_takeover_unit 
         if (follows_group(takeover, starter, node)) {
             continue;
         }
-        if (mu_field_is_true(mu_takeover_get_facts(unit, node), "can_be_exclusive")) {
+        if (!node->is_remote &&
+            mu_field_is_true(mu_takeover_get_facts(unit, node), "can_be_exclusive")) {
             mu_takeover_add_finding(
                 takeover, MU_TAKEOVER_WARNING, "unit",
                 "\"%s\" depends on unit \"%s\", which runs on one node only; if they belong together, specify both units",

@@ -27,6 +27,7 @@ struct mu_takeover_node {
     const char *name;
     json_t *facts;
     bool is_local;
+    bool is_remote; /* Nothing keeps systemd from starting a unit there. */
     bool is_standby;
     bool is_in_maintenance;
     bool lacked_unit;  /* The cluster has recorded that the unit is not installed. */

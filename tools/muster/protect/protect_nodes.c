@@ -263,6 +263,7 @@ nodes_list(struct mu_protect *protect, const struct mu_doc *cib, const json_t *s
                     ? NULL
                     : mu_protect_keep_json(protect, json_pack("{s:s}", "error", "it is offline")),
             .is_local = mu_field_text_equals(json_object_get(status, "cluster"), "local", name),
+            .is_remote = !mu_field_text_equals(mu_live_node(status, name), "kind", "member"),
             .is_standby = state->is_standby,
             .is_in_maintenance = is_unmanaged || state->is_in_maintenance ||
                                  snapshot->config->options.maintenance_mode,
