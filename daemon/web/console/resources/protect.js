@@ -65,7 +65,8 @@ export default function open() {
       "Their sockets and timers are included. One running instance " +
       "is taken over without a restart; the others are stopped. Enter postgresql to replicate the database of this node."}),
     form.field("ip", "Virtual IP address", {help: "An unused address that moves with the service, such as 192.0.2.10."}),
-    form.field("nodes", "Limit to nodes", {placeholder: "as configured, or all", help: "Such as node1, node2. The other nodes are not changed."}),
+    form.field("nodes", "Limit to nodes", {placeholder: "as configured, or all",
+      help: "Such as node1, node2. The other nodes are not changed."}),
     isDatabase(form.values) ? drawDatabaseFields() : drawUnitFields(),
     el("div", {class: "job-fields"},
       form.field("gateway", "Gateway", {suggestions: ["auto"], help: "The address leaves a node that cannot reach it."}),
