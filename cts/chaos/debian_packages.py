@@ -214,7 +214,7 @@ class Trial:
             self.settle(1)
             assert all(one.process.poll() is None for one in self.machines.values()), "a healthy node was fenced"
             log(f"moved: {' '.join(one.package for one in before if self.holders(one) != before[one]) or 'none'}")
-            print(self.machines[1].run("muster status | grep -v ' Started '", check=False), flush=True)
+            print(self.machines[1].run("muster status", check=False), flush=True)
 
     def save_journals(self, directory: Path) -> None:
         for number, machine in self.machines.items():

@@ -73,7 +73,7 @@ SETS = {"postfix": [
     Server("postfix", "postfix@- postfix", 25, SMTP,
            "postconf myhostname=mail.shop.example smtpd_peername_lookup=no inet_interfaces=all"),
     Server("dovecot-imapd", "dovecot", 143, dialog((b"", rb"^\* OK.*\n"), (b"a NOOP\r\n", b"a OK")),
-           "echo ssl = no >/etc/dovecot/local.conf", also="dovecot-core"),
+           "echo ssl = no >/etc/dovecot/conf.d/10-ssl.conf", also="dovecot-core"),
     Server("bind9", "named", 53, DNS, ZONE + """ >/etc/bind/db.shop
            echo 'zone "shop.example" { type master; file "/etc/bind/db.shop"; };' >/etc/bind/named.conf.local
            echo 'options { directory "/var/cache/bind"; recursion no; dnssec-validation no; notify no; };' \
@@ -116,7 +116,10 @@ SETS = {"postfix": [
            printf '%s\n' 'dev tun' 'proto tcp4-server' 'server 198.51.100.0 255.255.255.0' 'dh none' \
                'ca cert.pem' 'cert cert.pem' 'key key.pem' >shop.conf"""),
     Server("samba", "smbd nmbd", 445, SMB),
-    Server("rabbitmq-server", "rabbitmq-server", 5672, dialog((b"AMQP\0\0\x09\1", b"RabbitMQ"))),
+    Server("rabbitmq-server", "rabbitmq-server", 5672, dialog((b"AMQP\0\0\x09\1", b"RabbitMQ")),
+           # With busy waiting, Erlang needs minutes to start on loaded cores.
+           """echo 'SERVER_ADDITIONAL_ERL_ARGS="+S 1 +sbwt none +sbwtdcpu none +sbwtdio none"' \
+               >>/etc/rabbitmq/rabbitmq-env.conf"""),
     Server("redis-server", "redis-server", 6379, dialog((b"SET k 42\r\nGET k\r\n", b"\n42\r\n")),
            r"printf 'bind 0.0.0.0\nprotected-mode no\n' >>/etc/redis/redis.conf"),
 ]}
