@@ -394,6 +394,7 @@ mu_driver_step(struct mu_driver *driver, struct mu_event *event)
     }
     event->zone = &driver->zone;
     driver->is_stepping = true;
+    mu_readings_record_event(driver->readings, event);
     core_step(driver, event, &effects);
     took_ms = mu_clock_now().ms - now.ms;
     if (took_ms >= STEP_LONG_MS) {
@@ -854,8 +855,8 @@ open_readings(struct mu_driver *driver, struct mu_errbuf *err)
         drill_send, on_readings_changed, driver});
     driver->readings = mu_readings_new(&(struct mu_readings_config){
         driver->config.loop, driver->core, driver->fence_watch,
-        driver->config.settings->state_folder, readings_announce, on_readings_changed,
-        driver});
+        driver->config.settings->state_folder, driver->config.boot_id, readings_announce,
+        on_readings_changed, driver});
     if (!driver->readings) {
         int error = -errno;
 

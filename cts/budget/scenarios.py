@@ -31,10 +31,10 @@ UNSTEADY = ("mu_load_host_read",  # Depends on the host's cgroups and processors
 # Periodic work counts only for the idle minute. Elsewhere it would measure the elapsed time.
 PERIODIC = ("mu_state_digest'mu_coordination_tick", "mu_load_", "mu_recording_record_status",
             "mu_segment_store_write", "mu_fence_watch_", "mu_readings_receive_reply", "malloc_trim",
-            "writers_reap", "mu_background_reap",
+            "on_machine_poll", "writers_reap", "mu_background_reap",
             # The wakeups of the event loop, but not the handlers that they call.
             "epoll_wait", "timerfd_settime", "read'on_clock", "qb_ipcc_event_recv")
-PERIODIC_THREAD = re.compile("corosync/sensor.c|load/usage.c")
+PERIODIC_THREAD = re.compile("corosync/sensor.c|load/usage.c|disk_probe.c|symptom_file.c")
 # glibc's libmemusage prints the peak of the heap when the program exits.
 MEMUSAGE = ("env", "LD_PRELOAD=libmemusage.so")
 MEASURE_HEAP = f"exec {shlex.join(MEMUSAGE)} MEMUSAGE_PROG_NAME=musterd musterd"

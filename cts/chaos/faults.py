@@ -370,7 +370,7 @@ class Faults:
         """A daemon that starts finds its folder read-only."""
         state = self.cluster.state(node)
         self.run(node, "sh", "-c", f"mount --bind {state} {state}"
-                 f" && mount -o remount,ro,bind {state}")
+                 f" && until mount -o remount,ro,bind {state}; do sleep 0.1; done")
         self.cluster.kill(node, "musterd")
         # A node that has booted meanwhile has it writable.
         return {node}, lambda: self.run(node, "sh", "-c",

@@ -89,6 +89,12 @@ class History(LabTest):
         self.lab.wait_online(when="again")
         self.lab.wait(lambda: missed <= self.notes("node2"),
                       "node2 knows what happened while it was away")
+        for node in self.lab.nodes:
+            self.lab.wait(lambda n=node: "node2 has returned; cause of its absence: power loss"
+                          in str(self.answer(n, "api", "history", "kinds=node")),
+                          f"{node} knows the cause")
+        self.lab.wait(lambda: all(one["settled_after_ms"] is not None
+                                  for one in self.answer("node1", "timeline")), "the loss has ended")
 
     def still_knows(self, seen, when):
         for node, (notes, timeline) in seen.items():

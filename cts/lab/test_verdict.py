@@ -91,6 +91,14 @@ alert log {PROGRAM}
         self.lab.run("node2", "umount", STATE)
         self.expect(1, "tolerates 1 node failure")
 
+    def test_a_full_disk_of_corosync_and_full_shared_memory(self):
+        self.lab.shell("node2", "mount -t tmpfs -o size=16k full /var/lib/corosync;"
+                                " mount -t tmpfs -o size=4k full /dev/shm")
+        self.expect_problem("/dev/shm is full on node2")
+        self.expect_problem("the disk of /var/lib/corosync is full")
+        self.lab.run("node2", "umount", "-l", "/var/lib/corosync", "/dev/shm")
+        self.lab.wait(lambda: self.status()["health"] == "healthy", "the faults are cleared")
+
 
 class Recovery(LabTest):
     @classmethod

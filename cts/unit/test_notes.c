@@ -11,6 +11,7 @@
 #include "node/force.h"
 #include "show/acl_view.h"
 #include "show/event_search.h"
+#include "show/machine.h"
 
 static struct mu_state state;
 static struct mu_revision revision;
@@ -309,6 +310,87 @@ START_TEST(a_node_that_joins_during_a_failover_dates_it_from_the_loss)
     ck_assert_int_eq(json_integer_value(json_object_get(one, "lost_ms")), 2000);
     ck_assert_int_eq(json_integer_value(json_object_get(one, "fence_asked_after_ms")), 100);
     ck_assert_int_eq(json_integer_value(json_object_get(one, "fence_done_after_ms")), 64000);
+}
+END_TEST
+
+START_TEST(a_loss_without_fencing_ends)
+{
+    static struct mu_config without_fencing;
+    json_auto_t *ended = NULL;
+
+    nodes[1].state = MU_NODE_STATE_UNCLEAN;
+    (void)look(2000, false);
+    (void)look(4000, true);
+    ck_assert_ptr_null(mu_notes_take_ended(history));
+    if (_i == 0) {
+        state.config = &without_fencing;
+    } else {
+        nodes[1].state = _i == 1 ? MU_NODE_STATE_ACTIVE : MU_NODE_STATE_DOWN;
+    }
+    (void)look(5000, true);
+    ended = mu_notes_take_ended(history);
+    ck_assert_uint_eq(json_array_size(ended), 1);
+}
+END_TEST
+
+/* The peers lost the node at 100 s. */
+static const struct {
+    const char *cause;
+    unsigned flags;
+    int64_t symptoms_ms[MU_SYMPTOMS_COUNT];
+} losses[] = {
+    {"unknown", 0, {0}},
+    {"unknown", 0, {10000, 30000, 30000, 30000, 30000, 30000, 30000}},
+    {"unknown", MU_LOSS_BAD_DISK, {[MU_SYMPTOM_RESET] = 200000}},
+    {"power", 0, {[MU_SYMPTOM_RESET] = 200000}},
+    {"power", 0, {90000, 93000, [MU_SYMPTOM_RESET] = 200000}},
+    {"pause", 0, {93000, 120000, [MU_SYMPTOM_ISOLATION] = 120100}},
+    {"pause", 0, {[MU_SYMPTOM_ISOLATION] = 120000}},
+    {"stall", MU_LOSS_DAEMON_FIRST, {90000, 120000}},
+    {"network", 0, {[MU_SYMPTOM_ISOLATION] = 100100, [MU_SYMPTOM_RESET] = 200000}},
+    {"network", MU_LOSS_FENCED, {[MU_SYMPTOM_SILENCE] = 96000, [MU_SYMPTOM_RESET] = 200000}},
+    {"corosync", 0, {[MU_SYMPTOM_NO_COROSYNC] = 93400, [MU_SYMPTOM_RESET] = 200000}},
+    {"daemon", MU_LOSS_DAEMON_FIRST, {[MU_SYMPTOM_CRASH] = 100200}},
+    {"daemon", MU_LOSS_DAEMON_FIRST, {[MU_SYMPTOM_RESET] = 200000}},
+    {"fencing", MU_LOSS_FENCED_ONLINE, {[MU_SYMPTOM_RESET] = 200000}},
+};
+
+START_TEST(a_return_is_noted_once_with_its_cause)
+{
+    const struct mu_loss loss = {100000, 6600, losses[_i].flags | MU_LOSS_UNCLEAN,
+                                 losses[_i].symptoms_ms};
+    json_auto_t *machines =
+        json_pack("{s:{s:o}}", "node2", "return", mu_machine_explain_loss(&loss));
+
+    sight.readings.machines = machines;
+    ck_assert_str_eq(text_of(look(2000, true), "loss_cause"), losses[_i].cause);
+    ck_assert_ptr_null(look(3000, true));
+}
+END_TEST
+
+START_TEST(repeated_membership_changes_are_reported_until_they_end)
+{
+    static const struct {
+        int changes, quiet_s;
+        size_t notices, warnings;
+    } cases[] = {{4, 0, 0, 0}, {5, 0, 1, 0}, {15, 0, 0, 1}, {15, 30, 1, 0}, {15, 600, 0, 0}};
+    json_auto_t *machines = json_pack("{s:{s:i}}", "node2", "changes", 9);
+    int64_t times_ms[MU_MACHINE_CHANGES_MAX] = {0};
+    struct mu_arena arena;
+    struct mu_diagnostics notices = {.arena = &arena}, warnings = {.arena = &arena};
+
+    for (int i = 0; i < cases[_i].changes; i++) {
+        times_ms[i] = 1000000 - i * 10000;
+    }
+    mu_arena_init(&arena, 1 << 20);
+    mu_machine_report_changes(json_object_get(machines, "node2"), times_ms,
+                              1000000 + cases[_i].quiet_s * 1000);
+    sight.readings.machines = machines;
+    mu_machine_add_problems(&sight, MU_SEVERITY_NOTICE, &notices);
+    mu_machine_add_problems(&sight, MU_SEVERITY_WARNING, &warnings);
+    ck_assert_uint_eq(notices.count, cases[_i].notices);
+    ck_assert_uint_eq(warnings.count, cases[_i].warnings);
+    mu_arena_done(&arena);
 }
 END_TEST
 
@@ -841,6 +923,10 @@ main(void)
     tcase_add_test(all, a_restricted_user_does_not_get_the_resources_of_a_failback);
     tcase_add_loop_test(all, a_timeline_distinguishes_an_unclean_member_from_a_lost_node, 0, 2);
     tcase_add_test(all, a_fencing_note_has_its_attempt_and_only_the_first_has_the_cause);
+    tcase_add_loop_test(all, a_loss_without_fencing_ends, 0, 3);
+    tcase_add_loop_test(all, a_return_is_noted_once_with_its_cause, 0,
+                        sizeof(losses) / sizeof(losses[0]));
+    tcase_add_loop_test(all, repeated_membership_changes_are_reported_until_they_end, 0, 5);
     tcase_add_test(all, a_lease_confirms_no_power_off);
     suite_add_tcase(suite, all);
     srunner_run_all(runner, CK_ENV);

@@ -23,7 +23,7 @@
 
 enum {
     INTERVAL_MS = 1000,
-    FREE_BYTES_MIN = 64 << 10, /* With less, a disk counts as full. */
+    SHM_BYTES_MIN = 4 << 20, /* The buffers of one connection to Corosync. */
     LINKS_COUNT_MAX = 8,
 };
 
@@ -32,7 +32,6 @@ struct mu_sensor {
     struct mu_loop *loop;
     mu_sensor_function *function;
     void *user;
-    char *directory;
     int wake_fd;          /* From the loop to the thread. */
     int ready_fd;         /* From the thread to the loop. */
     pthread_mutex_t lock; /* Protects the next two fields. */
@@ -45,6 +44,7 @@ struct connection {
     votequorum_handle_t quorum;
     struct mu_ring_links links;
     json_t *nodelist; /* The name, ID and addresses of each node; null: to be read. */
+    json_t *state_directory;
     int links_count;
     uint32_t local_id;
     bool is_open;
@@ -173,6 +173,9 @@ nodelist_update(struct connection *connection)
     }
     addresses_add(connection->map, &map, connection->nodelist);
     connection->links_count = links_count(connection->map);
+    json_decref(connection->state_directory);
+    connection->state_directory =
+        cmap_string_read(connection->map, "system.state_dir", "/var/lib/corosync");
     mu_ring_map_done(&map);
     return true;
 }
@@ -278,22 +281,13 @@ dead_links_read(struct connection *connection, const json_t *votes)
                : NULL;
 }
 
-static json_t *
-disk_problem_read(const char *directory)
+static bool
+is_shm_full(void)
 {
-    struct statvfs disk;
-    const char *fault = NULL;
+    struct statvfs shm;
 
-    if (statvfs(directory, &disk) < 0) {
-        fault = "not accessible";
-    } else if (disk.f_flag & ST_RDONLY) {
-        fault = "read-only";
-    } else if (disk.f_blocks > 0 && disk.f_bavail * disk.f_frsize < FREE_BYTES_MIN) {
-        fault = "full";
-    } else if (disk.f_files > 0 && disk.f_favail == 0) {
-        fault = "out of inodes";
-    }
-    return fault ? json_sprintf("the disk of %s is %s", directory, fault) : NULL;
+    return statvfs("/dev/shm", &shm) == 0 && shm.f_blocks > 0 &&
+           (uint64_t)shm.f_bavail * shm.f_frsize < SHM_BYTES_MIN;
 }
 
 static void
@@ -303,7 +297,6 @@ sensor_release(struct mu_sensor *sensor)
     (void)close(sensor->ready_fd);
     (void)pthread_mutex_destroy(&sensor->lock);
     json_decref(sensor->reading);
-    free(sensor->directory);
     free(sensor);
 }
 
@@ -317,9 +310,9 @@ thread_run(void *user)
     for (bool is_stopped = false; !is_stopped;) {
         struct pollfd wake = {.fd = sensor->wake_fd, .events = POLLIN};
         json_t *votes = votes_read(&connection);
-        json_t *reading = json_pack("{s:o?, s:o?, s:o?}", "votes", votes, "dead_links",
-                                    dead_links_read(&connection, votes), "disk",
-                                    disk_problem_read(sensor->directory));
+        json_t *reading = json_pack("{s:o?, s:o?, s:O?, s:b}", "votes", votes, "dead_links",
+                                    dead_links_read(&connection, votes), "state_dir",
+                                    connection.state_directory, "shm_full", is_shm_full());
         eventfd_t count;
 
         if (!json_equal(reading, last)) {
@@ -338,6 +331,7 @@ thread_run(void *user)
         (void)pthread_mutex_unlock(&sensor->lock);
     }
     json_decref(last);
+    json_decref(connection.state_directory);
     connection_close(&connection);
     sensor_release(sensor);
     return NULL;
@@ -365,7 +359,7 @@ on_reading_ready(void *user, int fd, int events)
 }
 
 struct mu_sensor *
-mu_sensor_new(struct mu_loop *loop, const char *directory, mu_sensor_function *function, void *user)
+mu_sensor_new(struct mu_loop *loop, mu_sensor_function *function, void *user)
 {
     struct mu_sensor *sensor = malloc(sizeof(*sensor));
     int error;
@@ -374,11 +368,10 @@ mu_sensor_new(struct mu_loop *loop, const char *directory, mu_sensor_function *f
     *sensor = (struct mu_sensor){.loop = loop,
                                  .function = function,
                                  .user = user,
-                                 .directory = strdup(directory),
                                  .wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
                                  .ready_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK),
                                  .lock = PTHREAD_MUTEX_INITIALIZER};
-    error = !sensor->directory || sensor->wake_fd < 0 || sensor->ready_fd < 0
+    error = sensor->wake_fd < 0 || sensor->ready_fd < 0
                 ? errno
                 : -mu_loop_fd_add(loop, sensor->ready_fd, POLLIN, on_reading_ready, sensor);
     if (!error) {

@@ -8,16 +8,24 @@
 #include "base/field.h"
 #include "base/panic.h"
 #include "daemon/corosync/sensor.h"
+#include "daemon/services/disk_probe.h"
+#include "daemon/services/loss_watch.h"
 #include "replica/remotes.h"
 #include "sys/clock.h"
 
-enum { RETRY_MS = 2000 };
+enum { POLL_MS = 1000, RETRY_MS = 2000 };
 
 struct mu_readings_keeper {
     struct mu_readings_config config;
     struct mu_sensor *sensor;
-    struct mu_loop_timer retry; /* Armed until an announcement is back. */
-    json_t *local;              /* The sensor's newest reading. */
+    struct mu_disk_probe *probe;
+    struct mu_loss_watch *losses;
+    struct mu_loop_timer poll;
+    struct mu_instant retry; /* An announcement that is not back by then is repeated. */
+    const char *disk_fault;
+    json_t *report; /* Of this machine. */
+    json_t *machines;
+    json_t *local; /* The sensor's newest reading. */
     json_t *fencing;
     json_t *disks;
     json_t *members; /* The incarnations of the active members, by name. */
@@ -57,31 +65,58 @@ local_node_name(const struct mu_readings_keeper *keeper)
     return node && node->state == MU_NODE_STATE_ACTIVE ? node->name : NULL;
 }
 
+/* Takes the reference to 'facts'. */
 static void
-disk_health_announce(void *user)
+facts_announce(const struct mu_readings_keeper *keeper, json_t *facts)
 {
-    struct mu_readings_keeper *keeper = user;
-    const char *name = local_node_name(keeper);
-    const char *announced = name ? mu_field_text(keeper->disks, name) : NULL;
-    const char *fault = mu_field_text(keeper->local, "disk");
-    json_t *facts;
-    char *text;
+    char *text = json_dumps(facts, JSON_COMPACT);
 
-    if (!fault && keeper->store_error) {
-        fault = strerror(-keeper->store_error);
-    }
-    if (!name || (fault && announced ? strcmp(fault, announced) == 0 && !keeper->must_repeat
-                                     : fault == announced)) {
-        return;
-    }
-    facts = json_pack("{s:s?}", "state_disk", fault);
-    text = json_dumps(facts, JSON_COMPACT);
     if (text) {
         keeper->config.announce(keeper->config.user, text);
     }
     free(text);
     json_decref(facts);
-    mu_loop_timer_arm(&keeper->retry, mu_instant_after(mu_clock_now(), RETRY_MS));
+}
+
+static void
+health_announce(struct mu_readings_keeper *keeper)
+{
+    const char *name = local_node_name(keeper);
+    const json_t *announced = json_object_get(keeper->machines, name);
+    const bool has_report = json_object_size(keeper->report) > 0;
+    const char *fault = keeper->disk_fault;
+
+    if (!fault && keeper->store_error) {
+        fault = strerror(-keeper->store_error);
+    }
+    if (name && (!mu_text_equal_or_null(fault, mu_field_text(keeper->disks, name)) ||
+                 (announced ? !json_equal(announced, keeper->report) : has_report) ||
+                 (keeper->must_repeat && (fault || has_report)))) {
+        facts_announce(keeper, json_pack("{s:s?, s:O}", "state_disk", fault, "machine_report",
+                                         keeper->report));
+        keeper->retry = mu_instant_after(mu_clock_now(), RETRY_MS);
+    }
+}
+
+static void
+on_machine_poll(void *user)
+{
+    struct mu_readings_keeper *keeper = user;
+    const struct mu_instant now = mu_clock_now();
+
+    keeper->disk_fault =
+        mu_disk_probe_poll(keeper->probe, mu_field_text(keeper->local, "state_dir"));
+    mu_loss_watch_poll(keeper->losses);
+    if (mu_instant_is_due(keeper->retry, now)) {
+        health_announce(keeper);
+    }
+    mu_loop_timer_arm(&keeper->poll, mu_instant_after(now, POLL_MS));
+}
+
+void
+mu_readings_record_event(struct mu_readings_keeper *keeper, const struct mu_event *event)
+{
+    mu_loss_watch_record_event(keeper->losses, event);
 }
 
 static void
@@ -90,8 +125,11 @@ on_reading(void *user, json_t *reading)
     struct mu_readings_keeper *keeper = user;
 
     if (json_field_replace(&keeper->local, json_incref(reading))) {
+        (void)json_object_del(keeper->report, "shm_full");
+        if (mu_field_is_true(reading, "shm_full")) {
+            mu_field_set(keeper->report, "shm_full", json_true());
+        }
         version_advance(keeper);
-        disk_health_announce(keeper);
     }
 }
 
@@ -110,9 +148,12 @@ mu_readings_update_members(struct mu_readings_keeper *keeper)
     bool is_active = mu_core_get_phase(keeper->config.core) == MU_CORE_ACTIVE;
     json_t *members = json_object();
     const char *name;
-    json_t *fault;
-    void *next;
+    json_t *losses = is_active ? mu_loss_watch_update_nodes(keeper->losses, keeper->disks) : NULL;
+    json_t *before;
 
+    if (losses) {
+        facts_announce(keeper, json_pack("{s:o}", "node_losses", losses));
+    }
     for (const struct mu_state_node *node = is_active ? mu_remotes_next_voter(state, NULL) : NULL;
          node; node = mu_remotes_next_voter(state, node)) {
         if (node->state == MU_NODE_STATE_ACTIVE) {
@@ -125,11 +166,10 @@ mu_readings_update_members(struct mu_readings_keeper *keeper)
         return;
     }
     /* What a node has announced holds while the same daemon stays a member. */
-    json_object_foreach_safe(keeper->disks, next, name, fault)
+    json_object_foreach(keeper->members, name, before)
     {
-        const json_t *before = json_object_get(keeper->members, name);
-
-        if (before && !json_equal(before, json_object_get(members, name))) {
+        if (!json_equal(before, json_object_get(members, name))) {
+            (void)json_object_del(keeper->machines, name);
             (void)json_object_del(keeper->disks, name);
         }
     }
@@ -138,7 +178,7 @@ mu_readings_update_members(struct mu_readings_keeper *keeper)
     keeper->must_repeat = true;
     mu_sensor_wake(keeper->sensor);
     version_advance(keeper);
-    disk_health_announce(keeper);
+    health_announce(keeper);
 }
 
 void
@@ -147,7 +187,19 @@ mu_readings_receive_reply(struct mu_readings_keeper *keeper, const char *node, c
     json_t *found = json_loads(facts, JSON_REJECT_DUPLICATES, NULL);
     json_t *fault = json_object_get(found, "state_disk");
     const char *own = local_node_name(keeper);
+    json_t *report = json_object_get(found, "machine_report");
+    const json_t *loss = json_object_get(json_object_get(found, "node_losses"), own);
+    const bool was_explained = json_object_get(keeper->report, "return") != NULL;
 
+    if (report) {
+        (void)json_object_set(keeper->machines, node, report);
+    }
+    if (loss) {
+        mu_loss_watch_receive_loss(keeper->losses, loss);
+        if (!was_explained) {
+            health_announce(keeper);
+        }
+    }
     if (json_is_string(fault)) {
         (void)json_object_set(keeper->disks, node, fault);
     } else if (fault) {
@@ -155,6 +207,11 @@ mu_readings_receive_reply(struct mu_readings_keeper *keeper, const char *node, c
     }
     if (fault && own && strcmp(node, own) == 0) {
         keeper->must_repeat = false;
+        /* A return is an event, so it is not repeated for later members. */
+        if (json_equal(json_object_get(report, "return"),
+                       json_object_get(keeper->report, "return"))) {
+            (void)json_object_del(keeper->report, "return");
+        }
     }
     if (fence_check_results_update(keeper) || fault) {
         version_advance(keeper);
@@ -165,11 +222,11 @@ mu_readings_receive_reply(struct mu_readings_keeper *keeper, const char *node, c
 void
 mu_readings_record_write_result(struct mu_readings_keeper *keeper, int error)
 {
-    /* The sensor reports a full disk, and also when it has space again. */
+    /* The probe reports these faults, and also their end. */
     error = error == -ENOSPC || error == -EROFS ? 0 : error;
     if (error != keeper->store_error) {
         keeper->store_error = error;
-        disk_health_announce(keeper);
+        health_announce(keeper);
     }
 }
 
@@ -181,6 +238,7 @@ mu_readings_get(const struct mu_readings_keeper *keeper)
     return (struct mu_readings){.votes = json_is_object(votes) ? votes : NULL,
                                 .fencing = keeper->fencing,
                                 .disks = keeper->disks,
+                                .machines = keeper->machines,
                                 .version = keeper->version};
 }
 
@@ -198,8 +256,14 @@ mu_readings_new(const struct mu_readings_config *config)
     mu_assert(keeper);
     keeper->config = *config;
     keeper->disks = json_object();
-    mu_loop_timer_init(&keeper->retry, config->loop, disk_health_announce, keeper);
-    keeper->sensor = mu_sensor_new(config->loop, config->state_directory, on_reading, keeper);
+    keeper->machines = json_object();
+    keeper->report = json_object();
+    mu_loop_timer_init(&keeper->poll, config->loop, on_machine_poll, keeper);
+    mu_loop_timer_arm(&keeper->poll, mu_instant_after(mu_clock_now(), POLL_MS));
+    keeper->losses =
+        mu_loss_watch_new(config->core, config->state_directory, config->boot_id, keeper->report);
+    keeper->probe = keeper->losses ? mu_disk_probe_new(config->state_directory) : NULL;
+    keeper->sensor = keeper->probe ? mu_sensor_new(config->loop, on_reading, keeper) : NULL;
     if (!keeper->sensor) {
         int error = errno;
 
@@ -215,7 +279,11 @@ mu_readings_free(struct mu_readings_keeper *keeper)
 {
     if (keeper) {
         mu_sensor_free(keeper->sensor);
-        mu_loop_timer_disarm(&keeper->retry);
+        mu_disk_probe_free(keeper->probe);
+        mu_loss_watch_free(keeper->losses);
+        mu_loop_timer_disarm(&keeper->poll);
+        json_decref(keeper->report);
+        json_decref(keeper->machines);
         json_decref(keeper->local);
         json_decref(keeper->fencing);
         json_decref(keeper->disks);

@@ -4,10 +4,9 @@
 
 /* Readings: collects what the verdict needs besides the replicated state.
  *
- * These are Corosync's votes, the results of fence checks and the state disks.
- * A node announces a fault of its disk as an unsolicited reply to a survey,
- * which older daemons ignore, and repeats it when the membership
- * changes. A disk without an announcement counts as good. */
+ * These are Corosync's votes, the results of fence checks, the state disks and the reports of
+ * show/machine.h. A node announces its own as an unsolicited reply to a node query, and repeats
+ * them when the membership changes. A node without an announcement counts as good. */
 
 #include "daemon/services/fence_watch.h"
 #include "node/core.h"
@@ -19,6 +18,7 @@ struct mu_readings_config {
     const struct mu_core *core;
     const struct mu_fence_watch *fence_watch;
     const char *state_directory;
+    const char *boot_id;
 
     /* Sends 'facts' to all nodes. */
     void (*announce)(void *user, const char *facts);
@@ -33,6 +33,9 @@ struct mu_readings_keeper *mu_readings_new(const struct mu_readings_config *conf
 
 /* Null is accepted. */
 void mu_readings_free(struct mu_readings_keeper *keeper);
+
+/* Takes each event before the core does. */
+void mu_readings_record_event(struct mu_readings_keeper *keeper, const struct mu_event *event);
 
 /* Is called after the replicated state has changed. */
 void mu_readings_update_members(struct mu_readings_keeper *keeper);

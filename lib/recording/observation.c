@@ -16,6 +16,7 @@ static const struct {
     {"balance", offsetof(struct mu_readings, balance)},
     {"drill", offsetof(struct mu_readings, drill)},
     {"recorder", offsetof(struct mu_readings, recorder)},
+    {"machines", offsetof(struct mu_readings, machines)},
 };
 #define READINGS_COUNT (sizeof(readings) / sizeof(readings[0]))
 static_assert(sizeof(struct mu_readings) < READINGS_COUNT * sizeof(void *) + 2 * sizeof(uint64_t),

@@ -11,6 +11,7 @@
 #include "replica/old_reason.h"
 #include "show/failures.h"
 #include "show/links.h"
+#include "show/machine.h"
 #include "show/self_fencing.h"
 #include "show/show.h"
 #include "whatif/fenceable.h"
@@ -343,8 +344,8 @@ node_hazards_add(const struct mu_status_context *context, const struct mu_leases
             .node = fault.node,
             .message = mu_text_make(arena, "%s cannot write to its state directory: %s", fault.node,
                                     fault.disk),
-            .remedies.advice = "configuration changes might be rejected; free up space on the "
-                               "file system of the state directory, or repair that file system"};
+            .remedies.advice =
+                "configuration changes might be rejected, and the node might fail when another node joins or leaves; free up space or repair the file system; see muster-recovery(7)"};
     }
 }
 
@@ -425,6 +426,7 @@ mu_hazard_list(const struct mu_status_context *context, struct mu_arena *arena)
         drill_hazard_add(findings, context->state->nodes[i].name, false, arena, &list);
         mu_failures_add_live_drills(&context->state->nodes[i], &list);
     }
+    mu_machine_add_problems(context, MU_SEVERITY_WARNING, &list);
     mu_show_links_add_problems(context, &list);
     return list;
 }

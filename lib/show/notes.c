@@ -681,7 +681,7 @@ note_begin(struct pass *pass, const char *op_name, const char *resource,
                          .cause = &pass->history->plan_link},
          link, text);
     if (strcmp(op_name, "start") == 0) {
-        mu_timeline_start(pass->history->timeline, resource, pass->sight->wall_ms);
+        mu_timeline_start(pass->history->timeline, resource, pass->sight);
     }
 }
 
@@ -834,6 +834,35 @@ note_job(struct pass *pass, const struct mu_job *job)
     note(pass, &(struct about){.kind = "job", .node = failure.node, .resource = failure.resource},
          &link, failure.text);
     mu_arena_done(&arena);
+}
+
+static void
+note_returns(struct pass *pass)
+{
+    json_t *machines = (json_t *)(uintptr_t)pass->sight->readings.machines;
+    const struct mu_note_log *log = &pass->history->log;
+    const json_t *report;
+    const char *name;
+
+    json_object_foreach(machines, name, report)
+    {
+        const struct mu_state_node *node = mu_state_find_node_by_name(pass->state, name);
+        const json_t *cause = json_object_get(report, "return");
+        struct link link;
+
+        if (!node || !cause) {
+            continue;
+        }
+        link = link_make(NULL, "nr%" PRIu32 ".%" PRIx32, node->id,
+                         (uint32_t)mu_field_number(cause, "id"));
+        if (!MU_ANY(one, log->entries, log->count, strcmp(one->id, link.id) == 0)) {
+            note(pass, &(struct about){.kind = "node", .node = node->name}, &link,
+                 mu_text_make(pass->arena, "%s has returned; cause of its absence: %s", node->name,
+                              mu_field_text_or(cause, "text", "unknown")));
+            mu_field_set(json_array_get(pass->notes, json_array_size(pass->notes) - 1),
+                         "loss_cause", json_string(mu_field_text_or(cause, "cause", "unknown")));
+        }
+    }
 }
 
 static void
@@ -1209,6 +1238,7 @@ mu_notes_update(struct mu_notes *history,
         compare_view(&pass);
         note_forced_start(&pass);
         note_nodes(&pass);
+        note_returns(&pass);
         compare_pause(&pass);
         note_fences(&pass);
         note_config(&pass);

@@ -31,6 +31,7 @@
 #include "show/history_index.h"
 #include "show/job_problems.h"
 #include "show/links.h"
+#include "show/machine.h"
 #include "show/outdated.h"
 #include "show/remote.h"
 #include "show/replication.h"
@@ -1061,6 +1062,7 @@ problems_collect(struct report *report)
         mu_diagnostic_set_default_code(&report->problems, MU_CODE_NODE);
         add_fencing(report);
         add_all(report, mu_hazard_list(sight, report->arena));
+        mu_machine_add_problems(sight, MU_SEVERITY_NOTICE, &report->problems);
         add_update(report);
         add_all(report, mu_job_problems_list(sight, report->arena));
         mu_diagnostic_set_default_code(&report->problems, MU_CODE_JOB);

@@ -37,6 +37,7 @@ struct mu_readings {
     const json_t *recorder; /* Why this node cannot record: "text", "next". */
     const json_t *balance;  /* The notice of load balancing: "node", "text", "next". */
     const json_t *drill;    /* The summary of the drill results; see muster-drill(8). */
+    const json_t *machines; /* By node name: the report of show/machine.h. */
     uint64_t version;       /* Changes when any of them does. */
 };
 

@@ -6,6 +6,8 @@
 
 #include "base/field.h"
 #include "base/text.h"
+#include "model/stateless.h"
+#include "replica/safety.h"
 #include "show/show.h"
 
 enum {
@@ -199,8 +201,16 @@ is_recovering(const json_t *one)
            !json_is_null(json_object_get(one, "fence_done_after_ms"));
 }
 
+static bool
+is_fencing_waived(const struct mu_state *state)
+{
+    return state->config && (!state->config->options.fencing_enabled ||
+                             mu_stateless_applies_to_all(state->config, state->wall_ms));
+}
+
 void
-mu_timeline_start(struct mu_timeline *timeline, const char *resource, int64_t wall_ms)
+mu_timeline_start(struct mu_timeline *timeline, const char *resource,
+                  const struct mu_status_context *sight)
 {
     json_t *one;
     size_t i;
@@ -209,8 +219,9 @@ mu_timeline_start(struct mu_timeline *timeline, const char *resource, int64_t wa
     {
         const char *failed = mu_field_text(one, "resource");
 
-        if (is_open(one) && (failed ? strcmp(failed, resource) == 0 : is_recovering(one))) {
-            set(one, "first_start_after_ms", wall_ms);
+        if (is_open(one) && (failed ? strcmp(failed, resource) == 0
+                                    : is_recovering(one) || is_fencing_waived(sight->state))) {
+            set(one, "first_start_after_ms", sight->wall_ms);
         }
     }
 }
@@ -224,14 +235,15 @@ is_node_off(const json_t *one, const struct mu_state *state)
     return node && node->state == MU_NODE_STATE_DOWN && node->was_fenced;
 }
 
-/* An unclean remote node can return without a fencing, as during a pause. */
+/* Without a fencing, a node can return, be written off or be removed. */
 static bool
-is_node_back(const json_t *one, const struct mu_state *state)
+needs_no_fencing(const json_t *one, const struct mu_state *state)
 {
     const char *name = mu_field_text(one, "node");
     const struct mu_state_node *node = name ? mu_state_find_node_by_name(state, name) : NULL;
 
-    return node && !mu_state_is_voter(node) && node->state == MU_NODE_STATE_ACTIVE;
+    return !node || node->state == MU_NODE_STATE_ACTIVE || node->state == MU_NODE_STATE_DOWN ||
+           (is_fencing_waived(state) && (state->is_quorate || mu_safety_is_provisional(state)));
 }
 
 void
@@ -252,7 +264,7 @@ mu_timeline_look(struct mu_timeline *timeline,
         if (!is_recovering(one) && is_node_off(one, sight->state)) {
             set(one, "fence_done_after_ms", sight->wall_ms);
         }
-        if (sight->is_idle && (is_recovering(one) || is_node_back(one, sight->state)) &&
+        if (sight->is_idle && (is_recovering(one) || needs_no_fencing(one, sight->state)) &&
             (has_steps || sight->wall_ms - begun_ms(one) >= QUIET_MS)) {
             set(one, "settled_after_ms", sight->wall_ms);
             if (!is_open(one)) {

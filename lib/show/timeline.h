@@ -42,7 +42,8 @@ void mu_timeline_split(struct mu_timeline *timeline, const char *node);
 void mu_timeline_flag(struct mu_timeline *timeline, const char *id, const char *flag);
 
 /* Records a start. After the failure of a resource, only that resource's start counts. */
-void mu_timeline_start(struct mu_timeline *timeline, const char *resource, int64_t wall_ms);
+void mu_timeline_start(struct mu_timeline *timeline, const char *resource,
+                       const struct mu_status_context *sight);
 
 /* Looks for quiet, and appends what ends with it to the array 'ended'. */
 void mu_timeline_look(struct mu_timeline *timeline,
