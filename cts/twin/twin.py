@@ -26,11 +26,13 @@ from typing import Any, Callable, Iterable, Iterator
 sys.dont_write_bytecode = True
 HERE = Path(__file__).resolve().parent
 sys.path[:0] = [f"{HERE}/../lab", f"{HERE}/../../tools/lab"]
+from twin_blind_events import BLIND_KINDS  # noqa: E402
 from twin_events import KINDS, Action, Kind, Place  # noqa: E402
 from twin_judgment import Observation, Sample, find_violations, lost_s  # noqa: E402
 from twin_services import SERVICES, Service  # noqa: E402
 from twin_site import PAIR, PLAIN, TRIO, Node, Side, isolate_from_host, wait_until  # noqa: E402
 
+KINDS += BLIND_KINDS
 RECOVERY_S = 90
 # The longest failovers of release 0.4 on a host with spare CPU time, without the service's start.
 # A run that measures more, because of load or a regression, must not get a larger allowance.
