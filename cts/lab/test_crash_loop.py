@@ -191,6 +191,7 @@ class CrashLoop(LabTest):
             self.lab.write(node, "/run/alert", "#!/bin/sh\necho $CRM_alert_phase >>/tmp/phases\n")
             self.lab.run(node, "chmod", "+x", "/run/alert")
         self.good("configure", "alert", "log", "/run/alert", "meta", "events=incidents")
+        self.meta("migration-threshold", "INFINITY")  # So that it restarts in place.
         self.meta("health-check", "/run/check")
         self.meta("health-check-failures", "1")
         self.lab.run("node1", "touch", "/run/sick")

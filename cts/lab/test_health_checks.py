@@ -42,7 +42,8 @@ class HealthChecks(LabTest):
         cls.lab.muster("node1", "--wait", "configure", "load", "update", "-", text=f"""
             property stonith-enabled=false
             primitive web ocf:lab:Web op monitor interval=1h meta health-check="{URL}" \\
-                health-check-address=127.0.0.1 health-check-interval=1s migration-threshold=0
+                health-check-address=127.0.0.1 health-check-interval=1s migration-threshold=0 \\
+                failure-backoff=0
             clone webs web""")
 
     def starts(self):
