@@ -210,7 +210,7 @@ may_continue(void)
 /* A script may go on after the process that does its work has met a limit, so its own exit
  * status 0 does not count then. A slot has charged an OOM kill to one of its tasks. */
 static void
-limits_judge(struct mu_job_result *result)
+limits_apply(struct mu_job_result *result)
 {
     const enum mu_job_oom oom = mu_job_confine_check_oom_kill(&self.confinement);
     bool has_failed = oom != MU_JOB_OOM_NONE && self.order.kind != MU_JOB_KIND_MAP;
@@ -283,7 +283,7 @@ command_execute(int report_fd)
     (void)close(ends[0]);
     (void)close(ends[1]);
     if (result.how != MU_JOB_REFUSED) {
-        limits_judge(&result);
+        limits_apply(&result);
     }
     return result;
 }
