@@ -405,6 +405,24 @@ time_pass(struct mu_apply *apply, int64_t time_ms)
                      mu_body_encode(&scratch, mu_body_tick, &tick));
 }
 
+START_TEST(a_tick_counts_only_if_all_members_can_decode_it)
+{
+    struct mu_apply apply = apply_make();
+    struct mu_body_tick ticks[] = {
+        {.time_ms = 1000, .pause_ms = 3000},
+        {.time_ms = 1000, .stalled = &state.nodes[2].id, .stalled_count = 1}};
+    const struct mu_span body = mu_body_encode(&scratch, mu_body_tick, &ticks[_i]);
+
+    state.members[0].feature_level = state.members[1].feature_level = MU_FEATURE_PAUSE;
+    state.members[2].feature_level = MU_FEATURE_PAUSE - 1;
+    mu_apply_message(&apply, MU_MSG_TICK, body);
+    ck_assert_int_eq(state.time_ms, 0);
+    state.members[2].feature_level = MU_FEATURE_PAUSE;
+    mu_apply_message(&apply, MU_MSG_TICK, body);
+    ck_assert_int_eq(state.time_ms, 1000);
+}
+END_TEST
+
 /* Two nodes lose the gateway. If the first one's word counted before the second
  * one has looked, its services would move there, and back. */
 START_TEST(damped_attributes_count_together)
@@ -1466,6 +1484,7 @@ main(void)
     tcase_add_loop_test(tcase, limits_count_what_runs, 0,
                         (int)(sizeof(limits) / sizeof(limits[0])));
     tcase_add_test(tcase, a_wrong_clock_does_not_date_a_result);
+    tcase_add_loop_test(tcase, a_tick_counts_only_if_all_members_can_decode_it, 0, 2);
     tcase_add_test(
         tcase,
         a_cleanup_does_not_lose_what_still_runs_and_is_not_configured);

@@ -172,6 +172,11 @@ tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
     int64_t elapsed_ms = body->time_ms > state->time_ms ? body->time_ms - state->time_ms : 0;
     int64_t expected_ms = state->wall_ms + elapsed_ms;
 
+    /* A member of release 0.4 has joined since it was sent, and cannot decode it. */
+    if ((body->pause_ms > 0 || body->stalled_count > 0) &&
+        mu_state_level(state) < MU_FEATURE_PAUSE) {
+        return;
+    }
     /* One TICK from a clock that has jumped ahead ends no lease. */
     mu_ticket_expire(apply, expected_ms < body->wall_ms ? expected_ms : body->wall_ms);
     state->time_ms += elapsed_ms;
@@ -182,10 +187,8 @@ tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
         mu_state_set_zone(state, &body->zone);
         mu_apply_touch(apply);
     }
-    if (mu_state_level(state) >= MU_FEATURE_PAUSE) {
-        state->pause_ms = body->pause_ms > 0 ? body->pause_ms : state->pause_ms;
-        await_stalled_nodes(state, body);
-    }
+    state->pause_ms = body->pause_ms > 0 ? body->pause_ms : state->pause_ms;
+    await_stalled_nodes(state, body);
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
 

@@ -622,7 +622,7 @@ mu_apply_remote_tick(struct mu_apply *apply, const struct mu_body_tick *tick, in
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         lease_expiry_advance(state, &state->nodes[i], tick->position);
     }
-    if (tick->pause_ms > 0 && mu_state_level(state) >= MU_FEATURE_PAUSE) {
+    if (tick->pause_ms > 0) {
         connected_leases_update(apply);
     }
     stopped_guests_mark_down(apply);
