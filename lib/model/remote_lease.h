@@ -15,14 +15,14 @@ enum {
     MU_REMOTE_LEASE_MARGIN_MS = 5000,
 };
 
-/* Returns the lease for an explicit 'outage_ms', or else for the pause of model/pause.h. No lease
+/* Returns a lease that covers an explicit 'outage_ms' and the pause of model/pause.h. No lease
  * is renewed while Corosync detects a lost member, and two thirds of the minimum allow for that. */
 static inline int64_t
 mu_remote_lease_length_ms(int64_t outage_ms, int64_t pause_ms)
 {
     const int64_t excess_ms = pause_ms + pause_ms * 6 / 5 - MU_REMOTE_LEASE_MS_MIN * 2 / 3;
 
-    return MU_REMOTE_LEASE_MS_MIN + (outage_ms > 0 || excess_ms < 0 ? outage_ms : excess_ms);
+    return MU_REMOTE_LEASE_MS_MIN + (outage_ms > excess_ms ? outage_ms : excess_ms);
 }
 
 /* Returns the time from the last grant to the proof that the node has reset itself. The watchdog
