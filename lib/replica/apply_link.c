@@ -308,6 +308,7 @@ are_attempts_exhausted(const struct mu_state *state, const struct mu_state_node 
         return false;
     }
     return lost_ms >= mu_remotes_monitor_timeout_ms(state, node) &&
+           mu_grace_rejoin_ms(state, node) == 0 &&
            (remote->silences >= SILENCES_MAX ||
             (remote->attempts > 1 && lost_ms >= mu_grace_daemon_ms(state)));
 }
