@@ -445,6 +445,16 @@ class ExclusiveUnits(unittest.TestCase):
         self.assertEqual(self.one.run("journalctl -q -u musterd | grep 'of resource.*failed'",
                                       check=False), "")
 
+    def test_3_dpkg_may_keep_a_unit_stopped(self):
+        self.settle(self.one)
+        self.one.write("root/upgrade.py", "import fcntl, os\n"
+                       "lock = open('/var/lib/dpkg/lock-frontend', 'w')\nfcntl.lockf(lock, fcntl.LOCK_EX)\n"
+                       "os.system('systemctl stop rules; sleep 8; systemctl is-active rules;"
+                       " systemctl start rules')")
+        self.assertEqual(self.one.run("python3 /root/upgrade.py"), "inactive")
+        self.settle(self.one)
+        self.assertNotIn("monitor found", self.one.run("muster status", check=False))
+
     def test_4_a_dead_daemon_of_an_active_unit_is_recovered(self):
         self.settle(self.one)
         pid = self.one.run("pgrep -fx 'sleep 70003'")

@@ -15,7 +15,13 @@
 #include "sys/clock.h"
 #include "sys/log.h"
 
-enum { MONITOR_INTERVAL_MS = 10000, STOP_TIMEOUT_MS = 180000, RESTART_MS = 5000, PATH_SIZE = 512 };
+enum {
+    MONITOR_INTERVAL_MS = 10000,
+    STOP_TIMEOUT_MS = 180000,
+    RESTART_MS = 5000,
+    UPGRADE_MS = 60000,
+    PATH_SIZE = 512
+};
 
 /* daemon/exec/muster-generator has the same paths. */
 static const char list_directory[] = "/etc/muster/units";
@@ -137,11 +143,37 @@ gate_close(struct mu_agent_gate *gate)
     }
 }
 
+/* apt holds this lock across its calls of dpkg, and dpkg takes it when it runs alone. */
+static bool
+is_dpkg_running(void)
+{
+    struct flock lock = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
+    const int fd = open("/var/lib/dpkg/lock-frontend", O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    bool is_locked;
+
+    if (fd < 0) {
+        return false;
+    }
+    is_locked = fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+    (void)close(fd);
+    return is_locked;
+}
+
+bool
+mu_agent_gate_expects_start(const struct mu_agent_gate *gate)
+{
+    const struct mu_instant now = mu_clock_now();
+
+    return !mu_instant_is_due(gate->restart_deadline, now) ||
+           (!mu_instant_is_due(gate->upgrade_deadline, now) && is_dpkg_running());
+}
+
 void
 mu_agent_gate_note_job(struct mu_agent_gate *gate)
 {
     if (gate && !gate->is_closed) {
         gate->restart_deadline = mu_instant_after(mu_clock_now(), RESTART_MS);
+        gate->upgrade_deadline = mu_instant_after(mu_clock_now(), UPGRADE_MS);
     } else if (gate && !gate->monitor) {
         mu_loop_timer_arm(&gate->timer, mu_clock_now());
     }

@@ -22,6 +22,7 @@ struct mu_agent_gate {
     bool is_closed;
     bool has_daemon;                     /* The unit has been seen with a lasting process. */
     struct mu_instant restart_deadline;  /* Until then, another client may leave it stopped. */
+    struct mu_instant upgrade_deadline;  /* Until then, dpkg may leave it stopped. */
     struct mu_agent_systemd_op *monitor; /* Null: none is running. */
     struct mu_loop_timer timer;          /* The next monitor, or the deadline of the running one. */
 };
@@ -51,5 +52,8 @@ void mu_agent_gate_note_job(struct mu_agent_gate *gate);
 
 /* Frees the gates. Their files stay, because a node without its daemon is still a standby. */
 void mu_agent_gates_clear(struct mu_agent_gates *gates);
+
+/* Returns whether the client that has stopped the unit can still be expected to start it. */
+bool mu_agent_gate_expects_start(const struct mu_agent_gate *gate);
 
 #endif /* MU_DAEMON_EXEC_AGENT_GATE_H */

@@ -645,7 +645,7 @@ awaits_outside_start(const struct mu_agent_systemd_op *op)
 
     return gate && op->is_recurring && strcmp(op->state.active_state, "inactive") == 0 &&
            strcmp(op->state.load_state, "loaded") == 0 &&
-           !mu_instant_is_due(gate->restart_deadline, mu_clock_now());
+           mu_agent_gate_expects_start(gate);
 }
 
 /* While its socket listens, any client starts the service again. The stop of the socket ends that. */
