@@ -349,6 +349,13 @@ holder_score(const struct mu_takeover *takeover, const struct mu_takeover_node *
     return presence > 0 ? presence + 2 * !node->is_standby + node->is_local : 0;
 }
 
+static const struct mu_takeover_node *
+instance_find(const struct mu_takeover *takeover, const struct mu_takeover_unit *unit)
+{
+    return MU_FIND(node, takeover->nodes.items, takeover->nodes.count,
+                   mu_takeover_is_running(unit, node));
+}
+
 static void
 holder_choose(struct mu_takeover *takeover)
 {
@@ -365,8 +372,7 @@ holder_choose(struct mu_takeover *takeover)
     }
     mu_takeover_foreach_unit(unit, takeover)
     {
-        const struct mu_takeover_node *other = MU_FIND(
-            node, takeover->nodes.items, takeover->nodes.count, mu_takeover_is_running(unit, node));
+        const struct mu_takeover_node *other = instance_find(takeover, unit);
 
         if (unit->is_new && other && takeover->holder &&
             !mu_takeover_is_running(unit, takeover->holder)) {

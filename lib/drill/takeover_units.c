@@ -149,14 +149,27 @@ must_precede(const struct mu_takeover *takeover, const struct mu_takeover_unit *
            has_value(takeover, then, "After", first->name);
 }
 
+static bool
+has_predecessor(const struct mu_takeover *takeover, const struct mu_takeover_unit *units,
+                size_t count, const struct mu_takeover_unit *then)
+{
+    return MU_ANY(first, units, count, must_precede(takeover, first, then));
+}
+
+/* In a cycle, the order of the arguments decides. */
+static size_t
+first_find(const struct mu_takeover *takeover, const struct mu_takeover_unit *units, size_t count)
+{
+    return MU_FIND_INDEX(unit, units, count, 0, !has_predecessor(takeover, units, count, unit));
+}
+
 void
 mu_takeover_sort_units(struct mu_takeover *takeover)
 {
     struct mu_takeover_unit *rest = takeover->units.items;
 
     for (size_t count = takeover->units.count; count > 1; count--, rest++) {
-        const size_t index = MU_FIND_INDEX(
-            then, rest, count, 0, !MU_ANY(first, rest, count, must_precede(takeover, first, then)));
+        const size_t index = first_find(takeover, rest, count);
         const struct mu_takeover_unit next = rest[index];
 
         memmove(rest + 1, rest, index * sizeof(*rest));

@@ -67,6 +67,13 @@ group_review(struct mu_protect *protect)
     return MU_TOOL_OK;
 }
 
+static const struct mu_protect_member *
+configured_member_find(const struct mu_protect *protect, size_t from)
+{
+    return MU_FIND(one, protect->members.items + from, protect->members.count - from,
+                   mu_protect_find_object(protect->edit->doc, one->id));
+}
+
 static int
 members_create(struct mu_protect *protect)
 {
@@ -79,8 +86,7 @@ members_create(struct mu_protect *protect)
 
     mu_text_buffer_init(&text, &protect->tool->arena);
     for (size_t i = 0; i < protect->members.count; i++) {
-        const struct mu_protect_member *next = MU_FIND(one, members + i, protect->members.count - i,
-                                                       mu_protect_find_object(cib, one->id));
+        const struct mu_protect_member *next = configured_member_find(protect, i);
 
         if (next == &members[i]) {
             continue;

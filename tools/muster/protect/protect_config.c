@@ -258,10 +258,18 @@ claim_refuse(const struct mu_protect *protect, const char *claim, const char *id
                           is_unit ? "unit" : "address", claim, id, id);
 }
 
+static const struct mu_config_resource *
+manager_find(const struct mu_protect *protect, const char *unit)
+{
+    const struct mu_config *config = protect->snapshot->config;
+
+    return MU_FIND(one, config->resources, config->resources_count,
+                   one->kind == MU_RESOURCE_PRIMITIVE && manages_unit(protect, one, unit));
+}
+
 int
 mu_protect_name_units(struct mu_protect *protect)
 {
-    const struct mu_config *config = protect->snapshot->config;
     const struct mu_takeover *takeover = &protect->takeover;
     const struct mu_takeover_unit *units = takeover->units.items;
 
@@ -286,9 +294,7 @@ mu_protect_name_units(struct mu_protect *protect)
                 "an address, omit the unit",
                 unit->name);
         }
-        other =
-            MU_FIND(one, config->resources, config->resources_count,
-                    one->kind == MU_RESOURCE_PRIMITIVE && manages_unit(protect, one, unit->name));
+        other = manager_find(protect, unit->name);
         if (other) {
             return claim_refuse(protect, unit->name, other->id);
         }

@@ -38,7 +38,7 @@ is_in_scope(const struct mu_takeover *takeover, struct scope scope,
             const struct mu_takeover_node *node)
 {
     return (!scope.filter || scope.filter(takeover, node)) &&
-           (!scope.unit_filter || scope.unit_filter(takeover, scope.unit, node));
+           (!scope.unit || !scope.unit_filter || scope.unit_filter(takeover, scope.unit, node));
 }
 
 bool
@@ -238,6 +238,14 @@ is_recorded_as_missing(const struct mu_status_node *node, const char *id)
     return history && MU_ANY(op, history->ops, history->ops_count, op->rc == MU_RC_NOT_INSTALLED);
 }
 
+static bool
+has_lacked_unit(const struct mu_protect *protect, const struct mu_status_node *node)
+{
+    return is_recorded_as_missing(node, protect->unit_id) ||
+           MU_ANY(unit, protect->takeover.units.items, protect->takeover.units.count,
+                  unit->id && is_recorded_as_missing(node, unit->id));
+}
+
 static void
 nodes_list(struct mu_protect *protect, const struct mu_doc *cib, const json_t *status)
 {
@@ -267,10 +275,7 @@ nodes_list(struct mu_protect *protect, const struct mu_doc *cib, const json_t *s
             .is_standby = state->is_standby,
             .is_in_maintenance = is_unmanaged || state->is_in_maintenance ||
                                  snapshot->config->options.maintenance_mode,
-            .lacked_unit =
-                is_recorded_as_missing(&snapshot->status->nodes[i], protect->unit_id) ||
-                MU_ANY(unit, takeover->units.items, takeover->units.count,
-                       unit->id && is_recorded_as_missing(&snapshot->status->nodes[i], unit->id)),
+            .lacked_unit = has_lacked_unit(protect, &snapshot->status->nodes[i]),
             .is_banned = mu_doc_find(mu_doc_root(cib), mu_protect_make_ban_id(protect, name))};
     }
 }
@@ -344,6 +349,7 @@ mu_protect_compare_nodes(struct mu_protect *protect, const struct mu_takeover_un
 {
     struct mu_takeover *takeover = &protect->takeover;
     json_auto_t *replies = json_object();
+    const struct scope compared = {NULL, unit, is_compared};
     json_t *task = task_make(protect, NULL, unit);
     int code = task_run(protect, task, (struct scope){NULL, unit, is_reference}, replies);
     json_t *reference =
@@ -352,7 +358,7 @@ mu_protect_compare_nodes(struct mu_protect *protect, const struct mu_takeover_un
             : NULL;
 
     mu_field_set(task, "wanted", mu_drill_collect_list_subjects(reference));
-    code = code ? code : task_run(protect, task, (struct scope){NULL, unit, is_compared}, replies);
+    code = code ? code : task_run(protect, task, compared, replies);
     for (size_t i = 0; !code && i < takeover->nodes.count; i++) {
         struct mu_takeover_node *node = &takeover->nodes.items[i];
         const json_t *reply = json_object_get(replies, node->name);
@@ -361,7 +367,7 @@ mu_protect_compare_nodes(struct mu_protect *protect, const struct mu_takeover_un
             mu_takeover_add_finding(takeover, MU_TAKEOVER_FORCIBLE, NULL,
                                     "cannot examine node \"%s\": %s; try again, or use --force",
                                     node->name, mu_field_text(reply, "error"));
-        } else if (reply && is_compared(takeover, unit, node)) {
+        } else if (reply && is_in_scope(takeover, compared, node)) {
             mu_takeover_review_inventory(takeover, node, unit, json_object_get(reply, "inventory"),
                                          reference);
         }

@@ -109,6 +109,13 @@ units_review(struct mu_protect *protect)
     return code;
 }
 
+static bool
+is_enabled_anywhere(const struct mu_takeover *takeover, const struct mu_takeover_unit *unit)
+{
+    return MU_ANY(node, takeover->nodes.items, takeover->nodes.count,
+                  mu_takeover_is_enabled(unit, node));
+}
+
 static int
 units_configure(struct mu_protect *protect)
 {
@@ -122,8 +129,7 @@ units_configure(struct mu_protect *protect)
     }
     mu_takeover_foreach_unit(unit, takeover)
     {
-        if (!code && MU_ANY(node, takeover->nodes.items, takeover->nodes.count,
-                            mu_takeover_is_enabled(unit, node))) {
+        if (!code && is_enabled_anywhere(takeover, unit)) {
             code = mu_protect_write_value(
                 protect->edit, unit->id, (struct mu_edit_value){MU_EDIT_META, was_enabled, "true"});
         }
