@@ -48,7 +48,11 @@ step(struct run *run)
         return;
     }
     if (strcmp(run->op_name, "open-stop") == 0) { /* The unit's own timeout must replace this. */
+        static const struct mu_pair exclusive = {"exclusive_unit", "true"};
+
         run->op_name = "stop";
+        effect.meta = &exclusive;
+        effect.meta_count = 1;
         effect.timeout_ms = OPEN_TIMEOUT_MS;
         effect.is_timeout_open = true;
     }

@@ -147,6 +147,13 @@ class Systemd(unittest.TestCase):
             concurrent.futures.wait([results], timeout=5)
         self.assertEqual(results.result()["test-gated stop"], (0, 0, ""))
 
+    def test_remaining_processes_get_the_timeout_of_the_unit(self):
+        self.machine.run("systemd-run -u flushes -p KillMode=none sh -c "
+                         "'trap : TERM; sleep 70005; until sleep 4; do :; done; touch /run/flushed'")
+        self.machine.wait("pgrep -fx 'sleep 70005'", "it runs")
+        self.assertEqual(self.units("flushes:open-stop")["flushes stop"], (0, 0, ""))
+        self.machine.run("test -e /run/flushed")
+
     def test_a_probe_does_not_wait_for_the_start_job_of_another_client(self):
         self.units("test-after:stop", "test-gated:stop")
         with self.holding("start"):
@@ -384,7 +391,8 @@ class ExclusiveUnits(unittest.TestCase):
         "rules.service": "[Unit]\nAfter=musterd.service\n"
                          "[Service]\nType=forking\nRemainAfterExit=yes\nExecStart=/bin/true\n",
         "job.timer": "[Timer]\nOnActiveSec=1ms\nAccuracySec=1ms\n",
-        "job.service": "[Service]\nType=oneshot\nExecStart=/bin/sleep 70004\n",
+        "job.service": "[Unit]\nRefuseManualStop=yes\n"
+                       "[Service]\nType=oneshot\nExecStart=/bin/sleep 70004\n",
     }
     PROCESSES = "pgrep -fx 'sleep 7000.|/bin/sleep 70004' || true"
     RESTART = "systemctl restart rules && systemctl show -P ActiveState rules"

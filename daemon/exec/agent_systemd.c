@@ -17,6 +17,7 @@
 #include "daemon/exec/agent_unit.h"
 #include "daemon/exec/agent_watch.h"
 #include "daemon/exec/unit_state.h"
+#include "model/advice.h"
 #include "model/names.h"
 #include "model/params.h"
 #include "sys/clock.h"
@@ -98,6 +99,7 @@ struct mu_agent_systemd_op {
     size_t targets_done;        /* If not 0, 'unit' is one that the requested unit triggers. */
     struct mu_instant begun;
     int64_t timeout_ms;
+    bool is_timeout_open;
     int64_t empty_wall_ms;      /* The activation that was found without a process. */
     int last_signal;            /* Sent to the remaining processes; 0: none. */
     bool is_exclusive;
@@ -481,6 +483,13 @@ op_refused(struct mu_agent_systemd_op *op, sd_bus_message *message)
         op_result(op, MU_OP_END_NOT_INSTALLED, 5);
         return true;
     }
+    /* A triggered service can have RefuseManualStop, and a failed stop gets the node fenced. */
+    if (op->targets_done > 0 &&
+        sd_bus_error_has_name(error, "org.freedesktop.systemd1.OnlyByDependency")) {
+        op->revivals_count = 0;
+        op_step_soon(op, STEP_PROCESSES, 0);
+        return true;
+    }
     op_reason(op, "%s: %s", op->unit, error->message);
     op_result(op, MU_OP_END_EXITED,
               sd_bus_error_has_name(error, SD_BUS_ERROR_ACCESS_DENIED) ? 4 : 1);
@@ -711,8 +720,12 @@ static void
 processes_kill(struct mu_agent_systemd_op *op)
 {
     const int64_t age_ms = mu_clock_now().ms - op->begun.ms;
+    const int64_t timeout_ms = mu_advice_effective_timeout_ms(
+        &(struct mu_exec_request){.timeout_ms = op->timeout_ms,
+                                  .is_timeout_open = op->is_timeout_open},
+        mu_agent_systemd_advice_ms(op));
     const bool is_late =
-        age_ms >= op->timeout_ms / 2 || (op->state.stop_ms > 0 && age_ms >= op->state.stop_ms);
+        age_ms >= timeout_ms / 2 || (op->state.stop_ms > 0 && age_ms >= op->state.stop_ms);
     const int number = is_late && op->last_signal != 0 ? SIGKILL : SIGTERM;
     const bool is_new = number != op->last_signal;
 
@@ -1088,6 +1101,7 @@ mu_agent_systemd_start(struct mu_agent_systemd *systemd,
     }
     op->begun = mu_clock_now();
     op->timeout_ms = request->timeout_ms;
+    op->is_timeout_open = request->is_timeout_open;
     op->is_exclusive = request->is_exclusive;
     op->verb = VERB_MONITOR;
     if (strcmp(op_name, "start") == 0) {

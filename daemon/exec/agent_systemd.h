@@ -62,6 +62,7 @@ struct mu_agent_systemd_request {
     bool is_recurring;
     bool is_exclusive;  /* Also without a permit, as on a remote node. */
     int64_t timeout_ms; /* A stop kills the remaining processes after half of it. */
+    bool is_timeout_open; /* The caller extends it to the advice. */
     mu_agent_systemd_function *function;
     void *user;
 };

@@ -190,6 +190,7 @@ unit_start(struct mu_exec_op *op)
                                            .is_recurring = op->request.op.interval_ms > 0,
                                            .is_exclusive = mu_value_bool(exclusive, false),
                                            .timeout_ms = op->request.timeout_ms,
+                                           .is_timeout_open = op->request.is_timeout_open,
                                            .function = on_unit,
                                            .user = op});
     mu_loop_timer_arm(&op->timer, op->record.deadline);
