@@ -201,7 +201,8 @@ class Protect(unittest.TestCase):
         self.one.run(f"{PROTECT} front lazy --ip 192.0.2.15 --nodes node1")
         self.assertEqual(self.two.run(state), before[1])
         self.refused(f"{PROTECT} front --nodes node2", "which --nodes omits")
-        self.one.run(f"{PROTECT} sweep front")
+        self.one.run(f"muster configure op_defaults timeout=60s; {PROTECT} sweep front")
+        self.assertIn("stop timeout=1800s", self.one.run("muster configure show front-sweep.timer"))
         self.assertRegex(self.one.run("muster configure show front").replace("\\", ""), r"\s+".join(
             ("front-ip", "front-lazy.socket", "front-lazy.service", "front-service", "front-sweep.timer")))
         self.assertIn("nothing to change", self.one.run(f"{PROTECT} front lazy sweep --nodes node1 2>&1"))

@@ -45,13 +45,17 @@ timeouts_format(const struct mu_protect *protect, const struct mu_takeover_unit 
 {
     int64_t start_ms = mu_takeover_find_longest_ms(unit, "start_ms");
     int64_t stop_ms = mu_takeover_find_longest_ms(unit, "stop_ms");
+    const bool has_default =
+        mu_xml_search(mu_cib_request_find_section(protect->edit->doc, "op_defaults"), "nvpair",
+                      "name", "timeout") != NULL;
 
+    /* The stop of a trigger includes that of its services, which systemd limits. */
     if (mu_takeover_is_trigger(unit->name)) {
-        return "";
+        return has_default ? mu_text_make(&protect->tool->arena, "op stop timeout=%ds",
+                                          MU_ADVICE_MS_MAX / 1000)
+                           : "";
     }
-    if (mu_params_unit_advice_ms(start_ms, stop_ms) <= MU_ADVICE_MS_MAX &&
-        !mu_xml_search(mu_cib_request_find_section(protect->edit->doc, "op_defaults"), "nvpair",
-                       "name", "timeout")) {
+    if (mu_params_unit_advice_ms(start_ms, stop_ms) <= MU_ADVICE_MS_MAX && !has_default) {
         return "";
     }
     return mu_text_make(
