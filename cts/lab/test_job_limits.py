@@ -126,6 +126,10 @@ class SmallNode(Jobs):
             status, _, shown = allocate(240)
             self.assertEqual(status, 137)
             self.assertIn("out of memory on node1", shown)
+            self.lab.shell("node1", "rm /mnt/cache")
+            fill = f"fallocate -l $(($({limit}) * 3 / 4)) /mnt/left"
+            self.assertEqual(self.finish("--", "sh", "-c", fill)[0], 0)
+            self.assertIn("remove their files", allocate(240)[2])
         self.lab.shell("node1", "umount /mnt")
         self.assertEqual(allocate(180)[0], 0)
 
@@ -135,10 +139,11 @@ class SmallNode(Jobs):
         self.assertEqual(self.finish("--", "fallocate", "-l", "20M", "/dev/shm/earlier")[0], 0)
         for ending in ("exit 1", "true", "sleep 999"):
             status, _, shown = self.finish("--", "sh", "-c", "cd /dev/shm; mkdir -p own; echo >lock; "
+                                           "fallocate -l 2M smaller; "
                                            f"cat /dev/zero >own/large; {ending}")
             self.assertNotEqual(status, 0)
             self.assertIn("filled /dev/shm on node1", shown)
-            self.lab.shell("node1", "cd /dev/shm; test -s earlier -a -s lock -a ! -e own/large")
+            self.lab.shell("node1", "cd /dev/shm; test -s earlier -a -s lock -a -s smaller -a ! -e own/large")
         self.lab.shell("node1", "! cat /dev/zero >/dev/shm/service")
         self.assertEqual(self.finish("--", "true")[0], 0)
 

@@ -25,12 +25,31 @@ reserve_compute(int64_t total, int64_t room)
     return reserve < room / 2 ? reserve : room / 2;
 }
 
+static const char *
+limit_file_name(int version)
+{
+    return version == 2 ? "memory.max" : "memory.limit_in_bytes";
+}
+
+bool
+mu_job_ceiling_is_held_by_files(const char *directory)
+{
+    const int version = mu_job_cgroup_hierarchy(MU_JOB_CGROUP_MEMORY)->version;
+    const char *key = version == 2 ? "shmem" : "total_shmem";
+    int64_t limit;
+    int64_t shared;
+
+    return mu_cgroup_read_counter(directory, limit_file_name(version), NULL, &limit) == 0 &&
+           mu_cgroup_read_counter(directory, "memory.stat", key, &shared) == 0 &&
+           shared > limit / 2;
+}
+
 bool
 mu_job_ceiling_update(const char *directory, bool is_slice)
 {
-    static int64_t configured; /* The limit, if the administrator has set it. */
+    static int64_t configured = -1; /* The limit, if the administrator has set it. */
     const struct mu_cgroup_hierarchy *hierarchy = mu_job_cgroup_hierarchy(MU_JOB_CGROUP_MEMORY);
-    const char *file = hierarchy->version == 2 ? "memory.max" : "memory.limit_in_bytes";
+    const char *file = limit_file_name(hierarchy->version);
     struct mu_load_counters node;
     int64_t limit;
     int64_t used;
@@ -55,6 +74,6 @@ mu_job_ceiling_update(const char *directory, bool is_slice)
     if (rc == 0) {
         (void)mu_cgroup_write(directory, file, "%" PRId64, room - reserve);
     }
-    configured = rc > 0 ? limit : 0;
+    configured = rc > 0 ? limit : -1;
     return true;
 }

@@ -15,4 +15,8 @@
  * now. Returns false if that cgroup does not exist. */
 bool mu_job_ceiling_update(const char *directory, bool is_slice);
 
+/* Returns whether tmpfs files and shared memory, which outlast their jobs, take most of the limit.
+ */
+bool mu_job_ceiling_is_held_by_files(const char *directory);
+
 #endif /* MU_DAEMON_JOB_JOB_CEILING_H */

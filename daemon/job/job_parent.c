@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "daemon/job/job_ceiling.h"
 #include "daemon/job/job_command.h"
 #include "daemon/job/job_directory.h"
 #include "daemon/job/job_recycle.h"
@@ -160,6 +161,13 @@ limits_describe(enum mu_job_oom oom)
                             "out of memory: the job declares %" PRId32
                             " MiB; raise it with \"--need memory=MIB\"",
                             order->memory_mib);
+    }
+    if (oom == MU_JOB_OOM_NODE &&
+        mu_job_ceiling_is_held_by_files(self.confinement.jobs_directory)) {
+        return mu_text_make(
+            &self.run_arena,
+            "out of memory on %s, where jobs hold most of theirs as shared memory; remove their files from /dev/shm or another tmpfs",
+            order->node);
     }
     if (oom == MU_JOB_OOM_NODE) {
         return mu_text_make(&self.run_arena, "out of memory on %s; %s", order->node,

@@ -24,6 +24,7 @@ struct walk {
     const struct mu_job_shm *run;
     int64_t charged_bytes;
     int64_t found_bytes;
+    int64_t size_min; /* Smaller files are ignored. */
     bool removes;
 };
 
@@ -52,7 +53,6 @@ is_of_run(const struct mu_job_shm *run, const struct statx *file)
         file->stx_mask & STATX_BTIME ? file->stx_btime : file->stx_ctime;
 
     return S_ISREG(file->stx_mode) && file->stx_uid == run->uid &&
-           file->stx_blocks >= FILE_SIZE_MIN / BLOCK_SIZE &&
            created.tv_sec * 1000 + created.tv_nsec / 1000000 >= run->started_ms - TICK_MS_MAX;
 }
 
@@ -95,7 +95,7 @@ directory_walk(struct walk *walk, int parent_fd, const char *name, int depth)
         bytes = (int64_t)file.stx_blocks * BLOCK_SIZE;
         if (S_ISDIR(file.stx_mode) && depth < DEPTH_MAX) {
             directory_walk(walk, fd, entry->d_name, depth + 1);
-        } else if (is_of_run(walk->run, &file) &&
+        } else if (is_of_run(walk->run, &file) && bytes >= walk->size_min &&
                    walk->found_bytes + bytes <= walk->charged_bytes &&
                    (!walk->removes || unused_file_remove(fd, entry->d_name))) {
             walk->found_bytes += bytes;
@@ -105,29 +105,44 @@ directory_walk(struct walk *walk, int parent_fd, const char *name, int depth)
 }
 
 /* The kernel updates the counters of a cgroup in batches, so the charge gets a margin. */
-static int64_t
-files_walk(const struct mu_job_shm *run, bool removes)
+static struct walk
+walk_make(const struct mu_job_shm *run, bool removes)
 {
     const int64_t charged_bytes = mu_job_confine_shared_bytes(run->confinement);
-    struct walk walk = {
-        .run = run, .charged_bytes = charged_bytes + charged_bytes / 8, .removes = removes};
 
-    if (charged_bytes > 0) {
-        directory_walk(&walk, AT_FDCWD, DIRECTORY, 0);
-    }
-    return walk.found_bytes;
+    return (struct walk){.run = run,
+                         .charged_bytes = charged_bytes + charged_bytes / 8,
+                         .size_min = FILE_SIZE_MIN,
+                         .removes = removes};
 }
 
 bool
 mu_job_shm_is_filled(const struct mu_job_shm *run)
 {
     const int64_t shortage = shortage_measure();
+    struct walk walk;
 
-    return shortage > 0 && files_walk(run, false) >= shortage;
+    if (shortage == 0) {
+        return false;
+    }
+    walk = walk_make(run, false);
+    if (walk.charged_bytes > 0) {
+        directory_walk(&walk, AT_FDCWD, DIRECTORY, 0);
+    }
+    return walk.found_bytes >= shortage;
 }
 
+/* Another program of the user might have created some of the files. So the largest go first, and
+ * the others stay if that is enough. */
 void
 mu_job_shm_remove_files(const struct mu_job_shm *run)
 {
-    (void)files_walk(run, true);
+    struct walk walk = walk_make(run, true);
+
+    while (walk.size_min * 2 <= walk.charged_bytes) {
+        walk.size_min *= 2;
+    }
+    for (; walk.size_min >= FILE_SIZE_MIN && shortage_measure() > 0; walk.size_min /= 2) {
+        directory_walk(&walk, AT_FDCWD, DIRECTORY, 0);
+    }
 }

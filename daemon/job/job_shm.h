@@ -24,7 +24,7 @@ struct mu_job_shm {
 /* Returns whether /dev/shm is all but full, and would not be without the files of the run. */
 bool mu_job_shm_is_filled(const struct mu_job_shm *run);
 
-/* Removes the files of a run that has filled /dev/shm and has ended. */
+/* Removes the largest files of a run that has filled /dev/shm and has ended. */
 void mu_job_shm_remove_files(const struct mu_job_shm *run);
 
 #endif /* MU_DAEMON_JOB_JOB_SHM_H */
