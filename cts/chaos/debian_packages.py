@@ -229,6 +229,7 @@ def main() -> int:
     parser.add_argument("--cache", type=Path, help="keep the installed packages in this directory for later runs")
     parser.add_argument("--logs", type=Path, help="save the journals in this directory")
     options = parser.parse_args()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # The overlays must be unmounted.
     servers = [one for one in SETS[options.set] if not options.only or one.package in options.only]
     if options.only and len(servers) != len(options.only):
         parser.error("--only names a package that is not in the set")
