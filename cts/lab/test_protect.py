@@ -20,6 +20,7 @@ FILES = {
     "opt/linked.service": SLEEPS + "Restart=always\nTimeoutStopSec=1.5\n",
     "etc/systemd/system/endless.service": SLEEPS + "TimeoutStopSec=infinity\n",
     "etc/systemd/system/lazy.service": SLEEPS,
+    "etc/systemd/system/unrelated.service": SLEEPS,
     "etc/systemd/system/lazy.socket": "[Socket]\nListenStream=7777\n[Install]\nWantedBy=sockets.target\n",
     "etc/systemd/system/front.service": SLEEPS + "[Unit]\nRequires=lazy.service\nAfter=lazy.service\n",
     "etc/systemd/system/front.socket": "[Socket]\nListenStream=7778\n",
@@ -198,6 +199,9 @@ class Protect(unittest.TestCase):
         active = f"systemctl is-active {units} | grep -cx active"
         before = self.both(f"systemctl enable --now {units}; {state}")
         pid = self.one.run("systemctl show front -p MainPID")
+        preview = self.one.run(f"{PROTECT} lazy unrelated --nodes node1 --dry-run 2>&1")
+        self.assertRegex(preview, r"(?s)group lazy\W+lazy-lazy.socket\W+lazy-service\W+lazy-unrelated")
+        self.assertIn('"unrelated.service" runs on none of the listed nodes', preview)
         self.one.run(f"{PROTECT} front lazy --ip 192.0.2.15 --nodes node1")
         self.assertEqual(self.two.run(state), before[1])
         self.refused(f"{PROTECT} front --nodes node2", "which --nodes omits")

@@ -149,18 +149,23 @@ must_precede(const struct mu_takeover *takeover, const struct mu_takeover_unit *
            has_value(takeover, then, "After", first->name);
 }
 
-static bool
-has_predecessor(const struct mu_takeover *takeover, const struct mu_takeover_unit *units,
-                size_t count, const struct mu_takeover_unit *then)
-{
-    return MU_ANY(first, units, count, must_precede(takeover, first, then));
-}
-
-/* In a cycle, the order of the arguments decides. */
+/* Returns the first unit, or what it waits for, so that no unrelated unit overtakes it. In a cycle,
+ * the order of the arguments decides. */
 static size_t
 first_find(const struct mu_takeover *takeover, const struct mu_takeover_unit *units, size_t count)
 {
-    return MU_FIND_INDEX(unit, units, count, 0, !has_predecessor(takeover, units, count, unit));
+    size_t index = 0;
+
+    for (size_t step = 0; step < count; step++) {
+        const struct mu_takeover_unit *earlier =
+            MU_FIND(unit, units, count, must_precede(takeover, unit, &units[index]));
+
+        if (!earlier) {
+            return index;
+        }
+        index = (size_t)(earlier - units);
+    }
+    return 0;
 }
 
 void

@@ -108,6 +108,14 @@ units_review(struct mu_protect *protect)
 
     mu_takeover_foreach_unit(unit, takeover)
     {
+        if (protect->nodes && unit->is_new &&
+            !MU_ANY(node, takeover->nodes.items, takeover->nodes.count,
+                    mu_takeover_is_running(unit, node))) {
+            mu_tool_warn(
+                protect->tool,
+                "unit \"%s\" runs on none of the listed nodes, and the others are not checked; if it runs on one of those, stop it first",
+                unit->name);
+        }
         code = code ? code : mu_protect_compare_nodes(protect, unit);
     }
     return code;
