@@ -432,6 +432,8 @@ class ExclusiveUnits(unittest.TestCase):
         before = self.settle(self.one)
         self.two.run("systemctl stop musterd")
         self.assertEqual(self.two.run(self.RESTART), "inactive")
+        self.two.run("systemctl mask musterd && systemctl start app && systemctl is-active app && "
+                     "systemctl unmask musterd")
         self.two.run("systemctl disable musterd && rm -r /etc/muster/units && "
                      "systemctl start app legacy job.timer && systemctl is-active app && "
                      "systemctl enable --now musterd")

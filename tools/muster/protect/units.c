@@ -252,7 +252,7 @@ units_preview_undo(struct mu_protect *protect)
         if (!mu_takeover_is_running(unit, takeover->holder)) {
             mu_tool_warn(
                 protect->tool,
-                "unit \"%s\" is not running; to start it, run \"systemctl enable --now %s\" on %s",
+                "unit \"%s\" is not running; to start it once it is unprotected, run \"systemctl enable --now %s\" on %s",
                 unit->name, unit->name, takeover->holder ? takeover->holder->name : "one node");
         }
     }
