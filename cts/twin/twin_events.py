@@ -39,7 +39,6 @@ CUT_OFF = (
     Exemption(Rule.RESET, (TRIO,), "a node that cannot renew its lease must be down before others take over"),
     Exemption(Rule.TWICE, (PAIR,), "a stateless pair cannot tell a silent peer from a dead one, and does not fence"))
 RESUMED = Exemption(Rule.TWICE, (TRIO,), "a watchdog pauses with its machine, so the reset follows the resume")
-BY_HAND = (Exemption(Rule.TWICE, (PAIR, TRIO), "the event itself starts the second instance"),)
 
 
 def backend(status: int | None = 200, delay_s: float = 0) -> Action:
@@ -96,7 +95,7 @@ KINDS = [
     Kind("restart", RESTART),
     Kind("restart-slow", RESTART, unit="slow"),
     Kind("restart-thrice", f"for i in 1 2 3; do {RESTART}; sleep 2; done"),
-    Kind("restart-everywhere", RESTART, place=Place.ALL, exemptions=BY_HAND),
+    Kind("restart-everywhere", RESTART, place=Place.ALL),
     Kind("stop-and-start", "systemctl stop $UNIT; sleep 3; systemctl start $UNIT"),
     Kind("reload", "systemctl reload $UNIT"),
     Kind("daemon-reload", "systemctl daemon-reload", place=Place.ALL),
@@ -106,7 +105,7 @@ KINDS = [
     # Mistakes.
     Kind("stop", "systemctl stop $UNIT", "true"),
     Kind("mask", "systemctl mask --now $UNIT", "systemctl unmask $UNIT"),
-    Kind("start-on-standby", "systemctl start $UNIT", place=Place.STANDBY, exemptions=BY_HAND),
+    Kind("start-on-standby", "systemctl start $UNIT", place=Place.STANDBY),
     Kind("typo-reload", f"{TYPO}; ! systemctl reload $UNIT", f"rm {EXTRA}"),
     Kind("typo-restart", f"{TYPO}; ! {RESTART}", f"rm {EXTRA}"),
     Kind("typo-everywhere", f"{TYPO}; systemctl try-restart $UNIT || true", f"rm {EXTRA}", Place.ALL),
