@@ -94,6 +94,7 @@ class CrashLoop(LabTest):
                          ["crash-loop", "warning"])
         self.good("configure", "location", "away", "app", "100:", "node2", "--wait")
         self.await_health("healthy", 0)
+        self.lab.wait(lambda: "app was in a crash loop on node1" in str(self.status()), "the cause is named")
 
     def test_recovered_only_after_the_hold_time(self):
         self.fail_on("node1")

@@ -52,6 +52,7 @@
  *   notice RESOURCE NODE   the daemon sees that one of its processes has exited
  *   degraded               shows the monitors whose result is "degraded"
  *   failures               shows the failures that are on record
+ *   loops                  shows the crash loops that are on record
  *   elapse SECONDS [TEXT]  shows what happens, or only the lines that contain the text
  *   settle [SECONDS]       waits, without showing, until nothing is to be done
  *   show                   shows what runs where, in truth
@@ -81,6 +82,7 @@
 #include "base/text.h"
 #include "cts/script/script_remote.h"
 #include "cts/sim/sim.h"
+#include "model/failure_mark.h"
 #include "model/lease.h"
 #include "node/core.h"
 #include "replica/removed.h"
@@ -473,6 +475,24 @@ show_failures(const struct script *script)
 }
 
 static void
+show_loops(const struct script *script)
+{
+    const struct mu_state *state = state_of_any(script->sim);
+
+    for (uint32_t i = 0; state && i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        struct mu_failure_mark mark;
+        uint32_t at = 0;
+
+        while (mu_failure_mark_next(node->attributes, node->attributes_count, &at, &mark)) {
+            if (mark.is_loop && !mu_failure_mark_is_repaired(&mark)) {
+                fprintf(script->out, "  %s on %s\n", mark.resource, node->name);
+            }
+        }
+    }
+}
+
+static void
 exit_notice(struct script *script, char **words)
 {
     const struct mu_event event = {
@@ -849,6 +869,8 @@ play_line(struct script *script, char *line)
         show_degraded(script);
     } else if (is_command(words, count, "failures", 1)) {
         show_failures(script);
+    } else if (is_command(words, count, "loops", 1)) {
+        show_loops(script);
     } else if (is_command(words, count, "record", 1)) {
         show_record(script);
     } else if (is_command(words, count, "changed", 1)) {

@@ -14,6 +14,8 @@ enum {
     SERIES_GAP_MS = 600000, /* A resource that has run for so long has ended its series. */
     SUSPECT_MS_MIN = 60000,
     SUSPECT_FACTOR = 3,
+    SHORT_RUN_MS = 60000,
+    SLOW_LOOP_COUNT = 2 * MU_FAILURE_LOOP_COUNT, /* So many are a loop even after longer runs. */
     STOPS_GAP_MS = 24 * 3600 * 1000,
     TICK_MS = 1000, /* By so much the state's wall clock can be late. */
 };
@@ -293,12 +295,70 @@ is_last_primary(const struct mu_state *state, const struct mu_state_node *node, 
     return was_promoted || !last || last->node_id == node->id;
 }
 
+/* A resource that the cluster moves and retries by itself collects failures of separate causes. */
+static bool
+does_separate_causes(const struct mu_state *state, uint32_t primitive)
+{
+    return mu_state_level(state) >= MU_FEATURE_SEPARATE_CAUSES &&
+           does_failcount_follow_series(state, primitive) && !has_copies(state->config, primitive);
+}
+
+static bool
+has_recovered_from_start(const struct mu_failure_mark *mark)
+{
+    return mark->count > 0 && mark->phase > MU_SERIES_HOLDING && mark->uptime_ms == 0;
+}
+
+/* Returns whether the crash that has just extended 'own' on 'node' is part of a loop. */
+static bool
+is_crash_loop(const struct mu_apply *apply, const struct mu_state_node *node, uint32_t primitive,
+              const struct mu_failure_mark *own)
+{
+    const struct mu_state *state = apply->state;
+    const int64_t short_ms =
+        SHORT_RUN_MS +
+        mu_hold_time_read(apply->scratch, state->config, primitive, state->wall_ms).monitor_ms;
+    int64_t total = own->count;
+    int64_t recent = own->count;
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_failure_mark mark =
+            mark_find(&state->nodes[i], MU_MARK_SERIES, own->resource);
+
+        if (&state->nodes[i] == node || has_recovered_from_start(&mark)) {
+            continue;
+        }
+        total += mark.count;
+        if (mark.uptime_ms <= short_ms && state->wall_ms - mark.last_ms <= 2 * short_ms) {
+            recent += mark.count;
+        }
+    }
+    return total >= SLOW_LOOP_COUNT ||
+           (own->uptime_ms <= short_ms && recent >= MU_FAILURE_LOOP_COUNT);
+}
+
+/* Decides whether 'mark' is a loop after a failure of 'op'. An uptime of 0 then means that the
+ * series has ended with failed starts. A single one does not replace a loop of crashes. */
+static void
+series_classify(const struct mu_apply *apply, const struct mu_state_node *node, uint32_t primitive,
+                const struct mu_op *op, struct mu_failure_mark *mark)
+{
+    if (!mu_text_equal(op->name, "start")) {
+        mark->uptime_ms = mark->uptime_ms > 0 ? mark->uptime_ms : 1;
+        mark->is_loop = is_crash_loop(apply, node, primitive, mark);
+    } else if (!mark->is_loop || mark->retries > 0) {
+        mark->is_loop |= mark->count >= MU_FAILURE_LOOP_COUNT && mark->uptime_ms == 0;
+        mark->uptime_ms = 0;
+    }
+}
+
 static void
 series_extend(struct mu_apply *apply, struct mu_state_node *node, uint32_t primitive,
               const struct mu_op *op, enum mu_role role)
 {
     struct mu_state *state = apply->state;
     const bool is_shared = op->interval_ms > 0 && !has_copies(state->config, primitive);
+    const bool does_separate = does_separate_causes(state, primitive);
     struct mu_failure_mark mark = mark_find(node, MU_MARK_SERIES, op->resource);
     int64_t total;
 
@@ -306,7 +366,13 @@ series_extend(struct mu_apply *apply, struct mu_state_node *node, uint32_t primi
         state->wall_ms - mark.last_ms > series_gap_ms(apply, primitive, &mark)) {
         mark.count = 0;
     }
-    if (mark.count > 0 && failcount_sum(node, op->resource) == 0) {
+    if (does_separate && has_recovered_from_start(&mark)) {
+        /* Starts that kept failing have needed a repair, which ends the series. */
+        mark.count = mark.retries > 0 ? 0 : mark.count - 1;
+        mark.retries = 0;
+        mark.is_loop = false;
+        mark.is_here &= mark.count > 0;
+    } else if (mark.count > 0 && failcount_sum(node, op->resource) == 0) {
         mark.retries++;
         if (does_failcount_follow_series(state, primitive)) { /* A retry is a single attempt. */
             (void)mu_state_set_attribute(
@@ -327,7 +393,12 @@ series_extend(struct mu_apply *apply, struct mu_state_node *node, uint32_t primi
     mark.last_ms = state->wall_ms;
     mark.until_ms = 0;
     mark.is_here = false;
-    mark.is_loop = total >= MU_FAILURE_LOOP_COUNT;
+    if (does_separate) {
+        mark.is_loop &= mark.count > 1;
+        series_classify(apply, node, primitive, op, &mark);
+    } else {
+        mark.is_loop = total >= MU_FAILURE_LOOP_COUNT;
+    }
     mark.was_primary =
         mu_params_is_promotable(state->config, primitive, state->wall_ms)
             ? !mark.is_stale && is_last_primary(state, node, primitive,

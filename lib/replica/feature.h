@@ -98,6 +98,8 @@ enum {
     MU_FEATURE_SAFE_SUBMATCHES = 10,
     /* Timers follow the token timeout, and stalled or cut-off nodes are awaited; see grace.h. */
     MU_FEATURE_PAUSE = 10,
+    /* Repaired starts and occasional crashes do not add up to a crash loop. */
+    MU_FEATURE_SEPARATE_CAUSES = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

@@ -198,6 +198,13 @@ votes_assume(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 }
 
 /* A crash loop and a failed live drill count like a failed drill. */
+static bool
+is_obstacle(struct mu_failure_mark mark)
+{
+    return mark.kind == MU_MARK_DRILL || (mark.is_loop && mark.count >= MU_FAILURE_LOOP_COUNT &&
+                                          !mu_failure_mark_is_repaired(&mark));
+}
+
 static void
 marked_obstacles_add(struct mu_arena *arena, const struct mu_status *status,
                      struct mu_audit_facts *facts)
@@ -213,9 +220,7 @@ marked_obstacles_add(struct mu_arena *arena, const struct mu_status *status,
         uint32_t at = 0;
 
         while (mu_failure_mark_next(node->attributes, node->attributes_count, &at, &mark)) {
-            if (mark.kind == MU_MARK_DRILL ||
-                (mark.kind == MU_MARK_SERIES && mark.count >= MU_FAILURE_LOOP_COUNT &&
-                 !mu_failure_mark_is_repaired(&mark))) {
+            if (is_obstacle(mark)) {
                 *mu_vec_add(arena, &all) = (struct mu_audit_obstacle){
                     .resource = mu_arena_strndup(arena, mark.resource, strcspn(mark.resource, ":")),
                     .node = node->name,
@@ -896,14 +901,16 @@ audit_reason(const struct trial *trial, uint32_t primitive)
     return named > 0 || !reason ? text.data : reason;
 }
 
-static bool
-has_looped(const struct mu_snapshot *snapshot, uint32_t primitive, const char *name)
+static const char *
+obstacle_describe(const struct mu_snapshot *snapshot, const char *resource, const char *name)
 {
-    return MU_ANY(node, snapshot->status->nodes, snapshot->status->nodes_count,
-                  mu_text_equal(node->name, name) &&
-                      mu_failure_mark_find(node->attributes, node->attributes_count, MU_MARK_SERIES,
-                                           snapshot->config->resources[primitive].id)
-                              .count >= MU_FAILURE_LOOP_COUNT);
+    const bool has_looped =
+        MU_ANY(node, snapshot->status->nodes, snapshot->status->nodes_count,
+               mu_text_equal(node->name, name) &&
+                   is_obstacle(mu_failure_mark_find(node->attributes, node->attributes_count,
+                                                    MU_MARK_SERIES, resource)));
+
+    return has_looped ? "was in a crash loop" : "failed the drill";
 }
 
 static const char *
@@ -934,9 +941,8 @@ lost_text(struct trial *trial, uint32_t primitive)
     }
     if (drilled) {
         return mu_text_make(trial->arena, "it %s on %s, and no other node starts it",
-                            has_looped(trial->audit->snapshot, primitive, drilled)
-                                ? "was in a crash loop"
-                                : "failed the drill",
+                            obstacle_describe(trial->audit->snapshot,
+                                              snapshot->config->resources[primitive].id, drilled),
                             drilled);
     }
     if (trial->reasons_count++ >= REASONS_MAX) {
@@ -1125,8 +1131,9 @@ trial_run(struct mu_arena *arena, const struct mu_audit *audit,
             const char *node = failed_drill_node(&trial, outcome->losses[i].part);
 
             if (node) {
-                outcome->cause = mu_text_make(arena, "%s (%s failed the drill on %s)",
-                                              outcome->cause, outcome->losses[i].part, node);
+                outcome->cause = mu_text_make(
+                    arena, "%s (%s %s on %s)", outcome->cause, outcome->losses[i].part,
+                    obstacle_describe(trial.audit->snapshot, outcome->losses[i].part, node), node);
                 break;
             }
         }
