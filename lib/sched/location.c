@@ -575,19 +575,34 @@ constraint_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
 }
 
+/* Returns the node that gets the stickiness, or NONE. If a split has left a stateless resource on
+ * two nodes, the instance that serves is worth more than one that is starting or stopping. */
+static uint32_t
+sticky_node_find(const struct mu_sched_resource *resource)
+{
+    const uint32_t *nodes = resource->running_on.items;
+
+    if (resource->running_on.count == 2 && resource->traits->is_stateless && !resource->is_failed &&
+        resource->migrate_target == MU_STATE_NONE &&
+        (resource->starting_on != MU_STATE_NONE || resource->is_stop_pending) &&
+        mu_state_runs_on(resource, resource->pending_node)) {
+        return nodes[0] == resource->pending_node ? nodes[1] : nodes[0];
+    }
+    return resource->running_on.count == 1 ? nodes[0] : MU_STATE_NONE;
+}
+
 static void
 stickiness_apply(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
-    uint32_t node;
+    const uint32_t node = sticky_node_find(resource);
 
     for (uint32_t i = 0; i < resource->children_count; i++) {
         stickiness_apply(sched, resource->children[i]);
     }
     if (resource->children_count > 0 || !resource->is_managed ||
-        resource->stickiness < 1 || resource->running_on.count != 1) {
+        resource->stickiness < 1 || node == MU_STATE_NONE) {
         return;
     }
-    node = resource->running_on.items[0];
     if (!sched->options->symmetric_cluster &&
         resource->scores[node] == MU_SCORE_ABSENT) {
         return; /* It is no longer wanted there. */
