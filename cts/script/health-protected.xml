@@ -10,7 +10,7 @@
       <meta_attributes id="service-meta">
         <nvpair id="sticky" name="resource-stickiness" value="100"/>
         <nvpair id="threshold" name="migration-threshold" value="3"/>
-        <nvpair id="backoff" name="failure-backoff" value="10s"/>
+        <nvpair id="backoff" name="failure-backoff" value="2s"/>
       </meta_attributes>
       <primitive id="address" class="ocf" provider="muster" type="ip">
       </primitive>

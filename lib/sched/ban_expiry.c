@@ -13,7 +13,10 @@
 #include "sched/stale.h"
 #include "sched/ties.h"
 
-enum { BAN_BACKOFFS = 6 }; /* A ban lasts for so many times the failure-backoff. */
+enum {
+    BAN_BACKOFFS = 6, /* A ban lasts for so many times the failure-backoff. */
+    BAN_MS_MIN = 60000,
+};
 
 static bool
 is_settled(const struct mu_sched_resource *resource)
@@ -67,6 +70,7 @@ ban_consider(struct mu_sched *sched, struct mu_ban_expiry *expiry,
     const struct mu_status_op *failure = mu_retry_find_ban(sched, resource, node);
     struct mu_expired_ban ban = {resource, node, false};
     struct mu_instant due;
+    int64_t ban_ms;
     bool is_probe;
 
     if (!failure || is_degraded(mu_state_top(resource), sched->nodes[resource->assigned].status)) {
@@ -78,11 +82,11 @@ ban_consider(struct mu_sched *sched, struct mu_ban_expiry *expiry,
     if (is_probe && !ban.needs_probe) {
         return; /* If another probe by an agent failed, the working instance would be restarted. */
     }
+    ban_ms = BAN_BACKOFFS * mu_failure_backoff_ms(sched->config, resource->config, sched->now_ms);
     due = mu_instant_after(
         (struct mu_instant){failure->last_change_ms},
-        mu_failure_delay_ms(
-            BAN_BACKOFFS * mu_failure_backoff_ms(sched->config, resource->config, sched->now_ms),
-            is_probe ? mu_stale_find_series(sched, resource, node).retries : 0));
+        mu_failure_delay_ms(ban_ms > BAN_MS_MIN ? ban_ms : BAN_MS_MIN,
+                            is_probe ? mu_stale_find_series(sched, resource, node).retries : 0));
     if (sched->now_ms < due.ms) {
         sched->next_change = mu_instant_min(sched->next_change, due);
     } else {

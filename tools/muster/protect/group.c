@@ -101,7 +101,7 @@ members_create(struct mu_protect *protect)
     if (!has_group) {
         mu_text_buffer_add(
             &text,
-            "group %s%s meta resource-stickiness=100 migration-threshold=3 failure-backoff=10s\n",
+            "group %s%s meta resource-stickiness=100 migration-threshold=3 failure-backoff=2s\n",
             name, ids);
         if (!protect->snapshot->config->options.symmetric_cluster) {
             mu_text_buffer_add(&text, "location %s-anywhere %s rule 0: defined #uname\n", name,
