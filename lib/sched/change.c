@@ -231,6 +231,9 @@ recorded_op_check(const struct past *past)
     if (op->key.interval_ms == 0 && past->resource->starting_on == past->node) {
         return; /* What starts there has parameters of its own. */
     }
+    if (mu_recurring_is_implied(&sched->nodes[past->node], op) && !is_op_configured(past)) {
+        return;
+    }
     if (!op->is_failure && op->key.interval_ms > 0 &&
         (past->resource->is_in_maintenance || sched->nodes[past->node].is_in_maintenance)) {
         cancel_schedule(past, "it is in maintenance");

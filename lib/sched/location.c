@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "base/value.h"
+#include "model/exclusive_unit.h"
 #include "model/names.h"
 #include "model/update_mark.h"
 #include "sched/action.h"
@@ -575,10 +576,33 @@ constraint_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
 }
 
+/* Returns the only node on which 'resource' runs, or MU_STATE_NONE. A second instance of an
+ * exclusive unit that must stop anyway does not count, or it would make the healthy one move. */
+static uint32_t
+only_node_find(const struct mu_sched *sched, const struct mu_sched_resource *resource)
+{
+    const bool is_exclusive = resource->is_stop_unexpected && resource->config != MU_STATE_NONE &&
+                              mu_exclusive_unit_applies(sched->config, resource->config, sched->now_ms);
+    uint32_t found = MU_STATE_NONE;
+    uint32_t count = 0;
+
+    for (size_t i = 0; i < resource->running_on.count; i++) {
+        const uint32_t node = resource->running_on.items[i];
+        const struct mu_sched_action *stop =
+            is_exclusive ? mu_action_find(resource, mu_key(MU_VERB_STOP), node) : NULL;
+
+        if (!stop || mu_action_has(stop, MU_FLAG_OPTIONAL)) {
+            found = node;
+            count++;
+        }
+    }
+    return count == 1 ? found : MU_STATE_NONE;
+}
+
 /* Returns the node that gets the stickiness, or NONE. If a split has left a stateless resource on
  * two nodes, the instance that serves is worth more than one that is starting or stopping. */
 static uint32_t
-sticky_node_find(const struct mu_sched_resource *resource)
+sticky_node_find(const struct mu_sched *sched, const struct mu_sched_resource *resource)
 {
     const uint32_t *nodes = resource->running_on.items;
 
@@ -588,13 +612,13 @@ sticky_node_find(const struct mu_sched_resource *resource)
         mu_state_runs_on(resource, resource->pending_node)) {
         return nodes[0] == resource->pending_node ? nodes[1] : nodes[0];
     }
-    return resource->running_on.count == 1 ? nodes[0] : MU_STATE_NONE;
+    return only_node_find(sched, resource);
 }
 
 static void
 stickiness_apply(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
-    const uint32_t node = sticky_node_find(resource);
+    const uint32_t node = sticky_node_find(sched, resource);
 
     for (uint32_t i = 0; i < resource->children_count; i++) {
         stickiness_apply(sched, resource->children[i]);
@@ -736,6 +760,19 @@ mu_location_apply(struct mu_sched *sched)
             discovery_apply(sched, top);
         }
     }
+}
+
+bool
+mu_location_allows_discovery(struct mu_sched_resource *resource, uint32_t node)
+{
+    struct mu_sched_resource *top = mu_state_top(resource);
+    enum mu_discovery discovery =
+        resource->discovery ? (enum mu_discovery)resource->discovery[node]
+                            : MU_DISCOVERY_ALWAYS;
+
+    return resource->has_exclusive_discovery || top->has_exclusive_discovery
+               ? discovery == MU_DISCOVERY_EXCLUSIVE
+               : discovery != MU_DISCOVERY_NEVER;
 }
 
 void

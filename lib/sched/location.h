@@ -41,4 +41,7 @@ void mu_location_require_ticket(struct mu_sched *sched,
 const char *mu_location_expand(struct mu_arena *arena, const char *name,
                                const char *const *matches);
 
+/* Returns whether resource-discovery lets the cluster look for 'resource' on 'node'. */
+bool mu_location_allows_discovery(struct mu_sched_resource *resource, uint32_t node);
+
 #endif /* MU_SCHED_LOCATION_H */

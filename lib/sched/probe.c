@@ -9,6 +9,7 @@
 #include "sched/fence.h"
 #include "sched/instance.h"
 #include "sched/node_state.h"
+#include "sched/location.h"
 #include "sched/order.h"
 #include "sched/probe_set.h"
 #include "sched/remote.h"
@@ -51,11 +52,6 @@ static bool
 is_wanted(struct mu_sched *sched, struct mu_sched_resource *resource,
           uint32_t node)
 {
-    struct mu_sched_resource *top = mu_state_top(resource);
-    enum mu_discovery discovery =
-        resource->discovery ? (enum mu_discovery)resource->discovery[node]
-                            : MU_DISCOVERY_ALWAYS;
-
     if ((resource->container && !resource->is_connection) || mu_remote_has_reported_state(sched, resource)) {
         return false;
     }
@@ -63,11 +59,7 @@ is_wanted(struct mu_sched *sched, struct mu_sched_resource *resource,
         is_known_by_twin(resource, node)) {
         return false;
     }
-    if ((resource->has_exclusive_discovery || top->has_exclusive_discovery) &&
-        discovery != MU_DISCOVERY_EXCLUSIVE) {
-        return false;
-    }
-    return discovery != MU_DISCOVERY_NEVER &&
+    return mu_location_allows_discovery(resource, node) &&
            (!sched->nodes[node].is_remote || mu_remote_order_should_probe(sched, resource, node));
 }
 

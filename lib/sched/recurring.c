@@ -3,10 +3,14 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
+#include "model/exclusive_unit.h"
+#include "model/lookup.h"
 #include "model/names.h"
 #include "sched/action.h"
 #include "sched/explain.h"
+#include "sched/location.h"
 #include "sched/order.h"
 
 /* One recurring monitor of one resource. */
@@ -16,6 +20,9 @@ struct monitor {
 };
 
 enum { NAMES_COUNT_MAX = UINT8_MAX };
+
+/* The interval of the implied monitor differs from the usual ones, because it is part of the key. */
+enum { STANDBY_MONITOR_MS = 9000 };
 
 bool
 mu_recurring_key(struct mu_sched *sched, const char *name, int64_t interval_ms,
@@ -263,12 +270,80 @@ active_act(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
 }
 
+bool
+mu_recurring_is_implied(const struct mu_sched_node *node, const struct mu_status_op *op)
+{
+    return node->is_remote && op->task == MU_OP_TASK_MONITOR &&
+           op->key.interval_ms == STANDBY_MONITOR_MS && op->expected_rc == MU_RC_NOT_RUNNING;
+}
+
+static void
+standby_monitor_update(struct mu_sched *sched, struct mu_sched_resource *resource,
+                       const struct mu_sched_node *node, bool is_wanted)
+{
+    const struct monitor monitor = {MU_ROLE_STOPPED,
+                                    mu_key_recurring(MU_VERB_MONITOR, 0, STANDBY_MONITOR_MS)};
+    struct mu_sched_action *action = mu_action_find(resource, monitor.key, node->index);
+    const struct mu_status_resource *known =
+        action && !is_wanted ? MU_FIND(one, node->status->resources, node->status->resources_count,
+                                       strcmp(one->id, resource->name) == 0)
+                             : NULL;
+
+    /* The orderings name the group, because one of its units can start another. */
+    if (is_wanted) {
+        inactive_on(sched, resource, &monitor, node->index);
+        if (resource->parent) {
+            mu_order_after(sched, mu_action_find(resource, monitor.key, node->index),
+                           resource->parent, MU_VERB_STOPPED, MU_ORDER_ORDERED);
+        }
+    } else if (known && MU_ANY(op, known->ops, known->ops_count,
+                               !op->is_failure && mu_recurring_is_implied(node, op))) {
+        action = mu_recurring_cancel(sched, resource, monitor.key, node->index);
+        mu_explain_set_cause(sched, action, "the unit may now run on this node");
+        mu_order_before(sched, action, resource, MU_VERB_START, MU_ORDER_ORDERED);
+        if (resource->parent) {
+            mu_order_before(sched, action, resource->parent, MU_VERB_START, MU_ORDER_ORDERED);
+        }
+    }
+}
+
+/* A remote node gets no unit permits, so an exclusive unit has an implied monitor of the Stopped
+ * role there. It takes the explicit meta attribute, which leaves the plans of release 0.4 unchanged. */
+static void
+standby_monitors_update(struct mu_sched *sched, struct mu_sched_resource *resource)
+{
+    const struct mu_config_resource *config = &sched->config->resources[resource->config];
+    bool is_exclusive;
+
+    if (config->agent_class != MU_AGENT_SYSTEMD ||
+        MU_ANY(op, config->ops, config->ops_count, op->interval_ms == STANDBY_MONITOR_MS)) {
+        return;
+    }
+    is_exclusive = resource->is_managed && !resource->is_in_maintenance &&
+                   mu_lookup_meta(sched->config, resource->config, sched->now_ms, "exclusive-unit") &&
+                   mu_exclusive_unit_applies(sched->config, resource->config, sched->now_ms);
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        const struct mu_sched_node *node = &sched->nodes[i];
+
+        if (node->is_remote && !node->replica && mu_state_is_well(node) && !node->is_held &&
+            !node->is_shutting_down) {
+            standby_monitor_update(sched, resource, node,
+                                   is_exclusive && i != resource->assigned && node->discovers &&
+                                       !node->is_in_maintenance &&
+                                       mu_location_allows_discovery(resource, i));
+        }
+    }
+}
+
 void
 mu_recurring_act(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
     const struct mu_config_resource *config;
     struct mu_sched_action *start = NULL;
 
+    if (sched->has_remote && resource->config != MU_STATE_NONE) {
+        standby_monitors_update(sched, resource);
+    }
     if (resource->is_blocked || resource->traits->is_start_blocked || resource->is_in_maintenance ||
         resource->config == MU_STATE_NONE) {
         return;

@@ -18,6 +18,9 @@ bool mu_recurring_key(struct mu_sched *sched, const char *name,
 /* Returns what agents call an operation of this key. */
 const char *mu_recurring_name(const struct mu_sched *sched, uint64_t key);
 
+/* Returns whether 'op' is the monitor that an exclusive unit has on a remote standby. */
+bool mu_recurring_is_implied(const struct mu_sched_node *node, const struct mu_status_op *op);
+
 /* Makes the recurring monitors of a primitive. */
 void mu_recurring_act(struct mu_sched *sched,
                       struct mu_sched_resource *resource);
