@@ -32,6 +32,8 @@ FILES = {
                                      "Type=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n",
     "etc/systemd/system/recovers.service": SLEEPS + "Type=notify\nTimeoutStartSec=1h\n",
     "etc/systemd/system/uplink.service": SLEEPS + "[Unit]\nBefore=network.target\n",
+    "etc/systemd/system/pinned.service": SLEEPS + "[Unit]\nRefuseManualStop=yes\n",
+    "etc/systemd/system/passive.service": SLEEPS + "[Unit]\nRefuseManualStart=yes\n",
     "etc/systemd/system/store.service": SLEEPS,
     "etc/systemd/system/spare.service": SLEEPS,
 }
@@ -170,6 +172,8 @@ class Protect(unittest.TestCase):
                              ("uplink", "sets up the network"), ("ifup@eth9", "every node needs")):
             with self.subTest(unit):
                 self.refused(f"muster protect --stateless {unit} </dev/null", reason)
+        self.refused(f"{PROTECT} pinned", "RefuseManualStop=yes")
+        self.refused(f"{PROTECT} passive", "RefuseManualStart=yes")
 
     def test_6_the_user_chooses_the_data(self):
         self.one.run("muster --force configure property fencing-enabled=false")

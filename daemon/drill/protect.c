@@ -99,7 +99,8 @@ properties_read(struct step *step)
         step->arena,
         "Id LoadState ActiveState SubState Transient Type RemainAfterExit KillMode SendSIGKILL "
         "TimeoutStartUSec TimeoutStopUSec TriggeredBy Triggers RequiredBy WantedBy BoundBy "
-        "UpheldBy ConsistsOf Before After NRestarts FragmentPath Accept");
+        "UpheldBy ConsistsOf Before After NRestarts FragmentPath Accept RefuseManualStart "
+        "RefuseManualStop");
     json_auto_t *all = NULL;
     json_t *properties;
 

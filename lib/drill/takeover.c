@@ -155,6 +155,26 @@ unit_stop_review(struct mu_takeover *takeover, const char *unit, const json_t *f
     }
 }
 
+/* To systemd, every request of the cluster is a manual one. */
+static void
+unit_control_review(struct mu_takeover *takeover, const struct mu_takeover_unit *unit,
+                    const json_t *facts)
+{
+    static const struct mu_pair settings[] = {
+        {"RefuseManualStart", "the cluster could not start it"},
+        {"RefuseManualStop", "every stop would fail, which gets a healthy node fenced"},
+    };
+
+    for (size_t i = 0; i < MU_COUNT(settings); i++) {
+        if (mu_drill_field_equals(facts, settings[i].name, "yes")) {
+            mu_takeover_add_finding(
+                takeover, unit->is_new ? MU_TAKEOVER_FORCIBLE : MU_TAKEOVER_WARNING, "unit",
+                "unit \"%s\" has %s=yes, so %s; set it to \"no\" with \"systemctl edit %s\" on every node",
+                unit->name, settings[i].name, settings[i].value, unit->name);
+        }
+    }
+}
+
 /* Returns whether a protected service is part of the unit that has these facts. */
 static bool
 has_protected_part(const struct mu_takeover *takeover, const json_t *facts)
@@ -273,6 +293,7 @@ unit_review(struct mu_takeover *takeover, const struct mu_takeover_unit *member,
         unit_role_review(takeover, unit, facts);
         unit_stop_review(takeover, unit, facts);
     }
+    unit_control_review(takeover, member, facts);
     unit_starter_review(takeover, member, node);
     if (fault) {
         mu_takeover_reject_node(takeover, node, "unit",
