@@ -101,7 +101,10 @@ takeover_run(struct mu_protect *protect)
         code = mu_cib_edit_run(protect->tool, commit_edit,
                                &(struct commit){protect, MU_PROTECT_CONFIGURE});
     }
-    code = code ? code : stage_run(protect, MU_PROTECT_FINISH);
+    if (!code) {
+        protect->takeover.is_address_new = false; /* The cluster manages it, whatever fails now. */
+        code = stage_run(protect, MU_PROTECT_FINISH);
+    }
     if (code) {
         protect->is_incomplete |= caught_signal != 0;
         (void)stage_run(protect, MU_PROTECT_CANCEL);
