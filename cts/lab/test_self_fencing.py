@@ -414,5 +414,33 @@ class NoThirdVoter(LabTest):
         self.assertIn("needs a third voter", " ".join(self.tool("status").stdout.split()))
 
 
+class LongPause(LabTest):
+    # Runs the daemon as systemd would, and logs its notifications.
+    SUPERVISOR = """
+import os, socket, subprocess
+listener = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+listener.bind("/run/notify")
+os.environ.update(NOTIFY_SOCKET="/run/notify", WATCHDOG_USEC="30000000")
+subprocess.Popen(["muster-remoted"])
+while True:
+    print(listener.recv(4096), flush=True)
+"""
+
+    @classmethod
+    def make_lab(cls):
+        return Lab(1, "--watchdog", remote=1, token_ms=30000)
+
+    def test_a_remote_node_follows_the_pause(self):
+        lab = self.lab
+        lab.wait(lambda: "armed 76000 " in str(self.status()["nodes"]),
+                 "the extended lease is published")
+        lab.stop_daemon("remote1")
+        lab.wait(lambda: not lab.processes("remote1", "muster-remoted"), "the daemon has exited")
+        lab.write("remote1", "/run/supervisor", self.SUPERVISOR)
+        lab.shell("remote1", "setsid -f python3 /run/supervisor </dev/null >/run/notified 2>&1")
+        lab.wait(lambda: "WATCHDOG_USEC=46000000" in lab.shell("remote1", "cat /run/notified"),
+                 "WatchdogSec has grown")
+
+
 if __name__ == "__main__":
     run_tests()

@@ -207,6 +207,15 @@ START_TEST(a_remote_node_without_a_device_must_be_armed)
     view.leases = mu_leases_make(&arena, snapshot, mu_votes_make_default(&arena, &status));
     mu_finding_judge_config(&view, &findings);
     ck_assert_int_eq(told("w", "is not armed"), 1 - _i);
+
+    const struct mu_lease_attributes extended = mu_lease_encode_changes(
+        &arena, &(struct mu_lease_status){.state = MU_LEASE_ARMED, .outage_ms = 142000},
+        MU_LEASE_FIELDS_ALL, &nodes[2]);
+
+    nodes[2].attributes = extended.items;
+    nodes[2].attributes_count = extended.count;
+    nodes[2].lease_wait_ms = nodes[2].is_armed ? 269000 : 0;
+    ck_assert_int_eq(mu_leases_get_times(view.leases, 2).outage_ms, _i == 1 ? 142000 : 30000);
 }
 END_TEST
 

@@ -24,6 +24,7 @@
 #include "daemon/services/notify.h"
 #include "daemon/services/startup.h"
 #include "daemon/services/unit_job.h"
+#include "model/pause.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 
@@ -108,8 +109,12 @@ effect_perform(struct host *host, const struct mu_remote_effect *effect)
     case MU_REMOTE_EFFECT_ANSWER:
         mu_remoted_relay_receive(host->relay, &effect->call);
         break;
-    case MU_REMOTE_EFFECT_REMEMBER:
     case MU_REMOTE_EFFECT_WATCHDOG_OPEN:
+        /* The link carries the pause only as the timeout that the cluster asks for. */
+        mu_notify_set_pause(&host->notify, effect->watchdog.timeout_ms - MU_PAUSE_HEARTBEAT_MS);
+        mu_remoted_lease_perform_effect(&host->lease, effect);
+        break;
+    case MU_REMOTE_EFFECT_REMEMBER:
     case MU_REMOTE_EFFECT_WATCHDOG_FEED:
     case MU_REMOTE_EFFECT_WATCHDOG_STOP:
     case MU_REMOTE_EFFECT_WATCHDOG_CLOSE:

@@ -115,13 +115,23 @@ watchdog_fault_log(struct mu_core *core, struct mu_core_link *link,
     link->lease.has_fault = *fault != '\0';
 }
 
-/* A known device without a test needs no attribute, which spares large clusters the messages. */
+/* A known device without a test needs no attribute, which spares large clusters the messages. Nor
+ * does a lease whose length follows from the configuration alone. */
 static void
 watchdog_publish(struct mu_core *core, struct mu_core_link *link, const struct mu_state_node *node,
                  const struct mu_link_watchdog *watchdog)
 {
     bool is_notable = *watchdog->timing || *watchdog->last_test;
-    struct mu_lease_status status = {.timing = mu_guard_parse_timing(watchdog->timing)};
+    const struct mu_status_node published = {.attributes = node->attributes,
+                                             .attributes_count = node->attributes_count};
+    const bool is_armed = node->remote.lease_wait_ms > 0;
+    const bool has_length =
+        (is_armed && mu_remote_lease_length_ms(0, core->state.pause_ms) > MU_REMOTE_LEASE_MS_MIN) ||
+        (core->state.pause_ms > 0 && mu_lease_has_status(&published));
+    struct mu_lease_status status = {.state = is_armed ? MU_LEASE_ARMED : MU_LEASE_UNARMED,
+                                     .outage_ms = node->remote.lease_ms,
+                                     .wait_ms = node->remote.lease_wait_ms,
+                                     .timing = mu_guard_parse_timing(watchdog->timing)};
     struct mu_lease_attributes changes;
 
     if (core->phase != MU_CORE_ACTIVE || link->phase != MU_LINK_PHASE_UP ||
@@ -132,10 +142,9 @@ watchdog_publish(struct mu_core *core, struct mu_core_link *link, const struct m
         status.watchdog = mu_text_clean(&core->scratch, watchdog->name, MU_TEXT_LINE);
         status.last_test = mu_text_clean(&core->scratch, watchdog->last_test, MU_TEXT_LINE);
     }
-    changes = mu_lease_encode_changes(
-        &core->scratch, &status, MU_LEASE_FIELDS_WATCHDOG,
-        &(struct mu_status_node){.attributes = node->attributes,
-                                 .attributes_count = node->attributes_count});
+    changes = mu_lease_encode_changes(&core->scratch, &status,
+                                      has_length ? MU_LEASE_FIELDS_ALL : MU_LEASE_FIELDS_WATCHDOG,
+                                      &published);
     for (uint32_t i = 0; i < changes.count; i++) {
         mu_outbox_send_attribute(core, node->name, &changes.items[i]);
         link->lease.publish_due = mu_instant_after(core->now, PUBLISH_MS);

@@ -454,8 +454,13 @@ mu_leases_get_times(const struct mu_leases *leases, uint32_t node)
 
     if (node != MU_CONFIG_NONE && leases->snapshot->status->nodes[node].is_remote) {
         int64_t wait_ms = leases->snapshot->status->nodes[node].lease_wait_ms;
+        /* A snapshot lacks the pause, so the executor publishes a lease that it has extended. */
+        int64_t lease_ms = mu_lease_read_status(&leases->snapshot->status->nodes[node]).outage_ms;
 
-        times.outage_ms = MU_REMOTE_LEASE_MS_MIN + leases->policy.outage_ms;
+        times.outage_ms = mu_remote_lease_length_ms(leases->policy.outage_ms, 0);
+        if (lease_ms > times.outage_ms && lease_ms < wait_ms) {
+            times.outage_ms = lease_ms;
+        }
         times.failover_ms = mu_remote_lease_wait_ms(times.outage_ms, MU_REMOTE_LEASE_WATCHDOG_MS);
         times.failover_ms = wait_ms > times.failover_ms ? wait_ms : times.failover_ms;
         return times;

@@ -264,6 +264,9 @@ unarmed_nodes_list(struct mu_tool *tool, const struct mu_snapshot *snapshot,
             .config = snapshot->config, .node = node, .now_ms = snapshot->now_ms};
         struct mu_lease_status status = mu_lease_read_status(node);
 
+        if (status.state == MU_LEASE_ARMED && node->is_remote) {
+            continue; /* Its lease is longer than that of the members. */
+        }
         if (status.state == MU_LEASE_ARMED) {
             worst.wait_ms = status.wait_ms > worst.wait_ms ? status.wait_ms : worst.wait_ms;
             if (worst.outage_ms == 0 || status.outage_ms < worst.outage_ms) {

@@ -47,7 +47,7 @@ self_fencing_config_read(struct disks *disks)
 
         /* No watchdog fires sooner than an exact one, so every node counts for that timing. */
         for (enum mu_guard_timing k = MU_GUARD_TIMING_EXACT; k <= MU_GUARD_TIMING_LATE; k++) {
-            if (lease.outage_ms > disks->armed_ms[k] &&
+            if (!snapshot->status->nodes[i].is_remote && lease.outage_ms > disks->armed_ms[k] &&
                 (k == MU_GUARD_TIMING_EXACT || lease.timing == k)) {
                 disks->armed_ms[k] = lease.outage_ms;
             }
