@@ -319,6 +319,8 @@ START_TEST(each_link_of_the_fast_profile_has_a_ping_timeout)
     ck_assert_str_eq(text, fresh());
     mu_ringconf_read(&arena, text, &conf);
     ck_assert(mu_token_profile_choose("normal", 0, &conf.pace));
+    ck_assert_ptr_nonnull(strstr(mu_ringconf_format(&arena, &conf, false), "interval: 200\n"));
+    ck_assert(mu_token_profile_choose("patient", 0, &conf.pace));
     ck_assert_ptr_null(strstr(mu_ringconf_format(&arena, &conf, false), "interface"));
 }
 END_TEST

@@ -368,7 +368,7 @@ qdevice_section_format(struct mu_arena *arena, const char *host)
                 : "";
 }
 
-static char *ping_timers_add(struct mu_arena *arena, char *text, unsigned links);
+static char *ping_timers_add(struct mu_arena *arena, char *text, unsigned links, bool is_new);
 
 char *
 mu_ringconf_format(struct mu_arena *arena, const struct mu_ringconf *conf, bool is_container)
@@ -414,7 +414,7 @@ mu_ringconf_format(struct mu_arena *arena, const struct mu_ringconf *conf, bool 
                                     "}\n");
     }
     return ping_timers_add(arena, mu_ringconf_set_token_profile(arena, buffer.data, &conf->pace),
-                           UINT_MAX);
+                           UINT_MAX, true);
 }
 
 static void
@@ -1089,9 +1089,11 @@ interface_find(const struct lines *lines, int link)
     return (struct interface){0};
 }
 
-/* Gives those of 'links' a usable ping timeout that would get none from the profile. */
+/* Gives those of 'links' a usable ping timeout that would get none from the profile. A new cluster
+ * also gets the timers with the profile "normal": knet would round its interval up to 400 ms, so a
+ * short pause could take the link down for over a second. Other edits must equal those of 0.4. */
 static char *
-ping_timers_add(struct mu_arena *arena, char *text, unsigned links)
+ping_timers_add(struct mu_arena *arena, char *text, unsigned links, bool is_new)
 {
     const struct lines lines = lines_read(arena, text);
     const struct line *end =
@@ -1103,7 +1105,8 @@ ping_timers_add(struct mu_arena *arena, char *text, unsigned links)
 
     mu_ringconf_read(arena, text, &conf);
     if (!end || !conf.pace.name || conf.pace.token_ms == 0 ||
-        conf.pace.token_ms / 2 >= MU_TOKEN_PROFILE_PING_TIMEOUT_MS) {
+        conf.pace.token_ms / 2 > MU_TOKEN_PROFILE_PING_TIMEOUT_MS ||
+        (conf.pace.token_ms / 2 == MU_TOKEN_PROFILE_PING_TIMEOUT_MS && !is_new)) {
         return text;
     }
     for (int link = 0; link < MU_RINGCONF_LINKS_COUNT_MAX; link++) {
@@ -1124,7 +1127,7 @@ char *
 mu_ringconf_change_token_profile(struct mu_arena *arena, const char *text,
                                  const struct mu_token_profile *profile)
 {
-    return ping_timers_add(arena, mu_ringconf_set_token_profile(arena, text, profile), ~0U);
+    return ping_timers_add(arena, mu_ringconf_set_token_profile(arena, text, profile), ~0U, false);
 }
 
 uint16_t
@@ -1254,6 +1257,6 @@ mu_ringconf_set_link(struct mu_arena *arena, const char *text, const struct mu_r
                                mark_format(arena, link->number, link->replaces), lines.newline);
         }
     }
-    *ret_text = ping_timers_add(arena, buffer.data, 1U << link->number);
+    *ret_text = ping_timers_add(arena, buffer.data, 1U << link->number, false);
     return 0;
 }
