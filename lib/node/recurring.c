@@ -343,7 +343,7 @@ recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_rec
         return; /* With fewer meta attributes, its agent might find a fault where none is. */
     }
     is_address = mu_address_link_classify(core->state.config, primitive) == MU_ADDRESS_FOLLOWING;
-    if (is_address && core->phase != MU_CORE_OFFLINE && !mu_execution_is_lease_fresh(core)) {
+    if (is_address && core->phase != MU_CORE_OFFLINE && !mu_execution_may_begin(core)) {
         /* A network restart also interrupts Corosync, and the monitor could only fail now. */
         recurring->due = mu_instant_after(core->now, EXPEDITED_RETRY_MS);
         return;
