@@ -149,6 +149,13 @@ must_precede(const struct mu_takeover *takeover, const struct mu_takeover_unit *
            has_value(takeover, then, "After", first->name);
 }
 
+static const struct mu_takeover_unit *
+predecessor_find(const struct mu_takeover *takeover, const struct mu_takeover_unit *units,
+                 size_t count, size_t index)
+{
+    return MU_FIND(unit, units, count, must_precede(takeover, unit, &units[index]));
+}
+
 /* Returns the first unit, or what it waits for, so that no unrelated unit overtakes it. In a cycle,
  * the order of the arguments decides. */
 static size_t
@@ -157,8 +164,7 @@ first_find(const struct mu_takeover *takeover, const struct mu_takeover_unit *un
     size_t index = 0;
 
     for (size_t step = 0; step < count; step++) {
-        const struct mu_takeover_unit *earlier =
-            MU_FIND(unit, units, count, must_precede(takeover, unit, &units[index]));
+        const struct mu_takeover_unit *earlier = predecessor_find(takeover, units, count, index);
 
         if (!earlier) {
             return index;
