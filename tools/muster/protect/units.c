@@ -100,6 +100,13 @@ units_inspect(struct mu_protect *protect)
     return code;
 }
 
+static bool
+is_running_anywhere(const struct mu_takeover *takeover, const struct mu_takeover_unit *unit)
+{
+    return MU_ANY(node, takeover->nodes.items, takeover->nodes.count,
+                  mu_takeover_is_running(unit, node));
+}
+
 static int
 units_review(struct mu_protect *protect)
 {
@@ -108,9 +115,7 @@ units_review(struct mu_protect *protect)
 
     mu_takeover_foreach_unit(unit, takeover)
     {
-        if (protect->nodes && unit->is_new &&
-            !MU_ANY(node, takeover->nodes.items, takeover->nodes.count,
-                    mu_takeover_is_running(unit, node))) {
+        if (protect->nodes && unit->is_new && !is_running_anywhere(takeover, unit)) {
             mu_tool_warn(
                 protect->tool,
                 "unit \"%s\" runs on none of the listed nodes, and the others are not checked; if it runs on one of those, stop it first",
