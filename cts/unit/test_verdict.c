@@ -8,6 +8,8 @@
 
 #include "base/text.h"
 #include "model/cib_status.h"
+#include "model/failure_mark.h"
+#include "whatif/inject.h"
 #include "whatif/verdict.h"
 
 #define POWER "<primitive id='power' class='stonith' type='fence_dummy'/>"
@@ -174,6 +176,31 @@ START_TEST(the_service_behind_an_address_is_unverified)
 }
 END_TEST
 
+static void
+standby_mark(struct mu_failure_mark mark)
+{
+    const struct mu_pair pair = mu_failure_mark_format(&arena, &mark);
+
+    mu_inject_set_attribute(&arena, &snapshot->status->nodes[1], pair.name, pair.value);
+}
+
+#define HOME "<rsc_location id='home' rsc='web' node='n1' score='10'/>"
+
+START_TEST(a_past_loop_counts_as_long_as_its_failures)
+{
+    cluster(3, POWER WEB, HOME BAN("web", "n3"));
+    standby_mark((struct mu_failure_mark){.resource = "web",
+                                          .count = 3,
+                                          .phase = MU_SERIES_STABLE,
+                                          .is_loop = true,
+                                          .cause = MU_SERIES_CRASH});
+    ck_assert_uint_eq(verdict()->tolerates, 1);
+    mu_inject_set_attribute(&arena, &snapshot->status->nodes[1], "fail-count-web#monitor_1000",
+                            "3");
+    ck_assert_uint_eq(verdict()->tolerates, 0);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -190,6 +217,7 @@ main(void)
     tcase_add_test(tests, fencing_and_disks_must_work);
     tcase_add_test(tests, only_wanted_services_count);
     tcase_add_test(tests, the_service_behind_an_address_is_unverified);
+    tcase_add_test(tests, a_past_loop_counts_as_long_as_its_failures);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

@@ -4,10 +4,18 @@
 #include <inttypes.h>
 
 #include "base/value.h"
+#include "model/failcount.h"
 #include "model/lookup.h"
 
 enum { DELAY_MS_MAX = 300000, FIELDS_COUNT = 10 };
-enum { DATA_PRIMARY = 1 << 0, DATA_STALE = 1 << 1 }; /* The last field. */
+/* The parts of the last field. Release 0.4 accepts no further field, but ignores further bits. */
+enum {
+    DATA_PRIMARY = 1 << 0,
+    DATA_STALE = 1 << 1,
+    CAUSE_SHIFT = 2,
+    CAUSE_MASK = 3,
+    STREAK_SHIFT = 4
+};
 
 static const char *const PREFIXES[] = {MU_FAILURE_MARK_SERIES, MU_FAILURE_MARK_STOPS,
                                        MU_FAILURE_MARK_DRILL};
@@ -46,19 +54,22 @@ mu_failure_mark_parse(const struct mu_pair *attribute)
 
         if (strncmp(attribute->name, PREFIXES[kind], length) == 0 &&
             fields_parse(attribute->value, fields)) {
-            return (struct mu_failure_mark){.kind = (enum mu_failure_mark_kind)kind,
-                                            .resource = attribute->name + length,
-                                            .count = fields[0],
-                                            .last_ms = fields[1],
-                                            .until_ms = fields[2],
-                                            .phase = (enum mu_failure_phase)fields[3],
-                                            .retries = fields[4],
-                                            .started_ms = fields[5],
-                                            .uptime_ms = fields[6],
-                                            .is_here = fields[7] != 0,
-                                            .is_loop = fields[8] != 0,
-                                            .was_primary = (fields[9] & DATA_PRIMARY) != 0,
-                                            .is_stale = (fields[9] & DATA_STALE) != 0};
+            return (struct mu_failure_mark){
+                .kind = (enum mu_failure_mark_kind)kind,
+                .resource = attribute->name + length,
+                .count = fields[0],
+                .last_ms = fields[1],
+                .until_ms = fields[2],
+                .phase = (enum mu_failure_phase)fields[3],
+                .retries = fields[4],
+                .started_ms = fields[5],
+                .uptime_ms = fields[6],
+                .is_here = fields[7] != 0,
+                .is_loop = fields[8] != 0,
+                .was_primary = (fields[9] & DATA_PRIMARY) != 0,
+                .is_stale = (fields[9] & DATA_STALE) != 0,
+                .cause = (enum mu_failure_cause)(fields[9] >> CAUSE_SHIFT & CAUSE_MASK),
+                .streak = fields[9] >> STREAK_SHIFT};
         }
     }
     return (struct mu_failure_mark){.resource = ""};
@@ -72,10 +83,12 @@ mu_failure_mark_format(struct mu_arena *arena, const struct mu_failure_mark *mar
     if (mark->count > 0) {
         pair.value = mu_text_make(
             arena,
-            "%" PRId64 ",%" PRId64 ",%" PRId64 ",%d,%" PRId64 ",%" PRId64 ",%" PRId64 ",%d,%d,%d",
+            "%" PRId64 ",%" PRId64 ",%" PRId64 ",%d,%" PRId64 ",%" PRId64 ",%" PRId64
+            ",%d,%d,%" PRId64,
             mark->count, mark->last_ms, mark->until_ms, (int)mark->phase, mark->retries,
             mark->started_ms, mark->uptime_ms, mark->is_here, mark->is_loop,
-            (mark->was_primary ? DATA_PRIMARY : 0) | (mark->is_stale ? DATA_STALE : 0));
+            (mark->was_primary ? DATA_PRIMARY : 0) | (mark->is_stale ? DATA_STALE : 0) |
+                (int64_t)mark->cause << CAUSE_SHIFT | mark->streak << STREAK_SHIFT);
     }
     return pair;
 }
@@ -120,7 +133,23 @@ mu_failure_mark_next(const struct mu_pair *attributes, uint32_t count, uint32_t 
 bool
 mu_failure_mark_is_repaired(const struct mu_failure_mark *mark)
 {
-    return mark->phase > MU_SERIES_HOLDING && mark->retries > 0 && mark->uptime_ms == 0;
+    return mark->phase > MU_SERIES_HOLDING && mark->retries > 0 && mark->cause == MU_SERIES_START;
+}
+
+int64_t
+mu_failure_sum_counts(const struct mu_pair *attributes, uint32_t count, const char *resource)
+{
+    int64_t sum = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        struct mu_failcount_key key;
+
+        if (mu_failcount_parse_name(attributes[i].name, &key) && !key.is_time &&
+            mu_failcount_matches_op(&key, &(struct mu_op){resource, NULL, -1})) {
+            sum += mu_value_score(attributes[i].value, 0);
+        }
+    }
+    return sum;
 }
 
 int64_t

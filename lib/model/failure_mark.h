@@ -28,6 +28,12 @@ enum mu_failure_phase {
     MU_SERIES_STABLE,  /* It has recovered, but another failure would continue the series. */
 };
 
+enum mu_failure_cause {
+    MU_SERIES_UNCLASSIFIED, /* All crashes of the resource count alike. */
+    MU_SERIES_CRASH,        /* The resource has failed while it ran. */
+    MU_SERIES_START,        /* It has failed to start. */
+};
+
 struct mu_failure_mark {
     enum mu_failure_mark_kind kind;
     const char *resource;
@@ -39,11 +45,13 @@ struct mu_failure_mark {
     enum mu_failure_phase phase;
     int64_t retries;    /* How many retries have failed. */
     int64_t started_ms; /* Wall clock of the start after the last failure. */
-    int64_t uptime_ms;  /* The longest run between two failures. */
+    int64_t uptime_ms;  /* The run before the last crash; if unclassified, the longest run. */
     bool is_here;       /* That start was on the node of the mark. */
     bool is_loop;       /* The failures on other nodes count for this too. */
     bool was_primary;   /* No other node has been promoted after this one. */
     bool is_stale;      /* It was retried as a replica, and might not have caught up. */
+    enum mu_failure_cause cause;
+    int64_t streak; /* Consecutive crashes, on any node, after runs of a similar length. */
 };
 
 bool mu_failure_mark_is_name(const char *name);
@@ -65,6 +73,10 @@ bool mu_failure_mark_next(const struct mu_pair *attributes, uint32_t count, uint
 /* Returns whether the retries of a series all failed to start, and the resource has since run for
  * its hold time. Unlike a crash loop, that leaves no reason to expect another failure. */
 bool mu_failure_mark_is_repaired(const struct mu_failure_mark *mark);
+
+/* Returns the sum of the fail counts of 'resource' among 'attributes'. */
+int64_t mu_failure_sum_counts(const struct mu_pair *attributes, uint32_t count,
+                              const char *resource);
 
 /* Returns the failure-backoff of 'primitive', or 0. */
 int64_t mu_failure_backoff_ms(const struct mu_config *config, uint32_t primitive, int64_t now_ms);

@@ -14,8 +14,9 @@ enum {
     SERIES_GAP_MS = 600000, /* A resource that has run for so long has ended its series. */
     SUSPECT_MS_MIN = 60000,
     SUSPECT_FACTOR = 3,
-    SHORT_RUN_MS = 60000,
+    SHORT_RUN_MS = 30000,
     SLOW_LOOP_COUNT = 2 * MU_FAILURE_LOOP_COUNT, /* So many are a loop even after longer runs. */
+    STREAK_OF_ONE_RUN = 2,                       /* The crashes before and after it. */
     STOPS_GAP_MS = 24 * 3600 * 1000,
     TICK_MS = 1000, /* By so much the state's wall clock can be late. */
 };
@@ -35,8 +36,14 @@ mark_find(const struct mu_state_node *node, enum mu_failure_mark_kind kind, cons
 static void
 mark_write(struct mu_apply *apply, struct mu_state_node *node, const struct mu_failure_mark *mark)
 {
-    const struct mu_pair pair = mu_failure_mark_format(apply->scratch, mark);
+    struct mu_failure_mark stored = *mark;
+    struct mu_pair pair;
 
+    if (mu_state_level(apply->state) < MU_FEATURE_SEPARATE_CAUSES) {
+        stored.cause = MU_SERIES_UNCLASSIFIED;
+        stored.streak = 0;
+    }
+    pair = mu_failure_mark_format(apply->scratch, &stored);
     (void)mu_state_set_attribute(apply->state, node, pair.name, pair.value);
 }
 
@@ -67,17 +74,7 @@ marks_update(struct mu_apply *apply, mark_function *update)
 static int64_t
 failcount_sum(const struct mu_state_node *node, const char *resource)
 {
-    int64_t sum = 0;
-
-    for (uint32_t i = 0; i < node->attributes_count; i++) {
-        struct mu_failcount_key key;
-
-        if (mu_failcount_parse_name(node->attributes[i].name, &key) && !key.is_time &&
-            mu_failcount_matches_op(&key, &(struct mu_op){resource, NULL, -1})) {
-            sum += mu_value_score(node->attributes[i].value, 0);
-        }
-    }
-    return sum;
+    return mu_failure_sum_counts(node->attributes, node->attributes_count, resource);
 }
 
 /* A failure-timeout is the user's own rule for how long failures count. */
@@ -306,49 +303,75 @@ does_separate_causes(const struct mu_state *state, uint32_t primitive)
 static bool
 has_recovered_from_start(const struct mu_failure_mark *mark)
 {
-    return mark->count > 0 && mark->phase > MU_SERIES_HOLDING && mark->uptime_ms == 0;
+    return mark->count > 0 && mark->phase > MU_SERIES_HOLDING && mark->cause == MU_SERIES_START;
 }
 
-/* Returns whether the crash that has just extended 'own' on 'node' is part of a loop. */
-static bool
-is_crash_loop(const struct mu_apply *apply, const struct mu_state_node *node, uint32_t primitive,
-              const struct mu_failure_mark *own)
+/* Returns the series with the last failure of 'resource' on any node, or an empty one. */
+static struct mu_failure_mark
+latest_series_find(const struct mu_state *state, const char *resource)
 {
-    const struct mu_state *state = apply->state;
-    const int64_t short_ms =
-        SHORT_RUN_MS +
-        mu_hold_time_read(apply->scratch, state->config, primitive, state->wall_ms).monitor_ms;
-    int64_t total = own->count;
-    int64_t recent = own->count;
+    struct mu_failure_mark latest = {0};
 
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const struct mu_failure_mark mark =
-            mark_find(&state->nodes[i], MU_MARK_SERIES, own->resource);
+        const struct mu_failure_mark mark = mark_find(&state->nodes[i], MU_MARK_SERIES, resource);
 
-        if (&state->nodes[i] == node || has_recovered_from_start(&mark)) {
-            continue;
-        }
-        total += mark.count;
-        if (mark.uptime_ms <= short_ms && state->wall_ms - mark.last_ms <= 2 * short_ms) {
-            recent += mark.count;
+        if (mark.cause != MU_SERIES_UNCLASSIFIED &&
+            (mark.last_ms > latest.last_ms ||
+             (mark.last_ms == latest.last_ms && mark.streak > latest.streak))) {
+            latest = mark;
         }
     }
-    return total >= SLOW_LOOP_COUNT ||
-           (own->uptime_ms <= short_ms && recent >= MU_FAILURE_LOOP_COUNT);
+    return latest;
 }
 
-/* Decides whether 'mark' is a loop after a failure of 'op'. An uptime of 0 then means that the
- * series has ended with failed starts. A single one does not replace a loop of crashes. */
-static void
-series_classify(const struct mu_apply *apply, const struct mu_state_node *node, uint32_t primitive,
-                const struct mu_op *op, struct mu_failure_mark *mark)
+static bool
+is_short_run(const struct mu_apply *apply, uint32_t primitive, int64_t run_ms)
 {
-    if (!mu_text_equal(op->name, "start")) {
-        mark->uptime_ms = mark->uptime_ms > 0 ? mark->uptime_ms : 1;
-        mark->is_loop = is_crash_loop(apply, node, primitive, mark);
-    } else if (!mark->is_loop || mark->retries > 0) {
-        mark->is_loop |= mark->count >= MU_FAILURE_LOOP_COUNT && mark->uptime_ms == 0;
-        mark->uptime_ms = 0;
+    const struct mu_state *state = apply->state;
+
+    return run_ms <= SHORT_RUN_MS +
+                         mu_hold_time_read(apply->scratch, state->config, primitive, state->wall_ms)
+                             .monitor_ms;
+}
+
+/* Returns the longest run that is still similar to one of 'run_ms'. */
+static int64_t
+similar_run_ms(int64_t run_ms)
+{
+    return run_ms + run_ms / 2;
+}
+
+/* One lasting cause ends each run early, or after about the same time. Separate causes do not. */
+static void
+crash_classify(const struct mu_apply *apply, uint32_t primitive,
+               const struct mu_failure_mark *previous, struct mu_failure_mark *mark)
+{
+    const int64_t now_ms = apply->state->wall_ms;
+    const int64_t run_ms = previous->phase != MU_SERIES_FAILED && now_ms > previous->started_ms
+                               ? now_ms - previous->started_ms
+                               : 0;
+    const bool are_short = is_short_run(apply, primitive, run_ms) &&
+                           is_short_run(apply, primitive, previous->uptime_ms);
+    const bool are_similar = run_ms <= similar_run_ms(previous->uptime_ms) &&
+                             previous->uptime_ms <= similar_run_ms(run_ms);
+
+    mark->cause = MU_SERIES_CRASH;
+    mark->uptime_ms = run_ms;
+    mark->streak = are_short || are_similar || previous->streak == 0 ? previous->streak + 1
+                                                                     : STREAK_OF_ONE_RUN;
+    mark->is_loop = mark->streak >= (are_short ? MU_FAILURE_LOOP_COUNT : SLOW_LOOP_COUNT);
+}
+
+/* A single failed start does not replace a loop of crashes. */
+static void
+start_classify(const struct mu_failure_mark *previous, struct mu_failure_mark *mark)
+{
+    mark->uptime_ms = previous->uptime_ms;
+    mark->streak = previous->streak < STREAK_OF_ONE_RUN ? previous->streak : STREAK_OF_ONE_RUN;
+    mark->is_loop &= mark->count > 1;
+    if (!mark->is_loop || mark->retries > 0) {
+        mark->is_loop |= mark->count >= MU_FAILURE_LOOP_COUNT && mark->cause == MU_SERIES_START;
+        mark->cause = MU_SERIES_START;
     }
 }
 
@@ -358,8 +381,10 @@ series_extend(struct mu_apply *apply, struct mu_state_node *node, uint32_t primi
 {
     struct mu_state *state = apply->state;
     const bool is_shared = op->interval_ms > 0 && !has_copies(state->config, primitive);
+    const bool is_start = mu_text_equal(op->name, "start");
     const bool does_separate = does_separate_causes(state, primitive);
     struct mu_failure_mark mark = mark_find(node, MU_MARK_SERIES, op->resource);
+    struct mu_failure_mark previous = latest_series_find(state, op->resource);
     int64_t total;
 
     if (mark.phase == MU_SERIES_FAILED &&
@@ -369,9 +394,10 @@ series_extend(struct mu_apply *apply, struct mu_state_node *node, uint32_t primi
     if (does_separate && has_recovered_from_start(&mark)) {
         /* Starts that kept failing have needed a repair, which ends the series. */
         mark.count = mark.retries > 0 ? 0 : mark.count - 1;
+        previous.streak = mark.retries > 0 ? 0 : previous.streak;
+        mark.cause = MU_SERIES_CRASH;
         mark.retries = 0;
         mark.is_loop = false;
-        mark.is_here &= mark.count > 0;
     } else if (mark.count > 0 && failcount_sum(node, op->resource) == 0) {
         mark.retries++;
         if (does_failcount_follow_series(state, primitive)) { /* A retry is a single attempt. */
@@ -393,11 +419,13 @@ series_extend(struct mu_apply *apply, struct mu_state_node *node, uint32_t primi
     mark.last_ms = state->wall_ms;
     mark.until_ms = 0;
     mark.is_here = false;
-    if (does_separate) {
-        mark.is_loop &= mark.count > 1;
-        series_classify(apply, node, primitive, op, &mark);
-    } else {
+    if (!does_separate) {
+        mark.cause = is_start ? MU_SERIES_START : MU_SERIES_UNCLASSIFIED;
         mark.is_loop = total >= MU_FAILURE_LOOP_COUNT;
+    } else if (is_start) {
+        start_classify(&previous, &mark);
+    } else {
+        crash_classify(apply, primitive, &previous, &mark);
     }
     mark.was_primary =
         mu_params_is_promotable(state->config, primitive, state->wall_ms)
@@ -408,6 +436,20 @@ series_extend(struct mu_apply *apply, struct mu_state_node *node, uint32_t primi
     mark_write(apply, node, &mark);
 }
 
+/* Returns how long a resource must run where it has looped until the loop is over. */
+static int64_t
+suspect_time_ms(const struct mu_apply *apply, uint32_t primitive,
+                const struct mu_failure_mark *mark)
+{
+    const int64_t run_ms = similar_run_ms(mark->uptime_ms);
+
+    if (!does_separate_causes(apply->state, primitive)) {
+        return SUSPECT_MS_MIN + SUSPECT_FACTOR * mark->uptime_ms;
+    }
+    return mark->streak >= MU_FAILURE_LOOP_COUNT && run_ms > SUSPECT_MS_MIN ? run_ms
+                                                                            : SUSPECT_MS_MIN;
+}
+
 /* Sets the phase of a series whose resource has started. */
 static void
 series_advance(const struct mu_apply *apply, uint32_t primitive, struct mu_failure_mark *mark)
@@ -416,7 +458,7 @@ series_advance(const struct mu_apply *apply, uint32_t primitive, struct mu_failu
     const int64_t wait_ms =
         mu_hold_time_read(apply->scratch, state->config, primitive, state->wall_ms).wait_ms;
     const int64_t gap_ms = series_gap_ms(apply, primitive, mark);
-    const int64_t suspect_ms = SUSPECT_MS_MIN + SUSPECT_FACTOR * mark->uptime_ms;
+    const int64_t suspect_ms = suspect_time_ms(apply, primitive, mark);
     const int64_t spans_ms[] = {
         [MU_SERIES_HOLDING] = wait_ms > 0 ? wait_ms + TICK_MS : 0,
         [MU_SERIES_SUSPECT] =

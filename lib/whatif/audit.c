@@ -197,10 +197,14 @@ votes_assume(struct mu_arena *arena, const struct mu_snapshot *snapshot)
     return votes;
 }
 
-/* A crash loop and a failed live drill count like a failed drill. */
+/* A crash loop and a failed live drill count like a failed drill. Where bans expire, a loop that is
+ * over counts only as long as its failures do. */
 static bool
-is_obstacle(struct mu_failure_mark mark)
+is_obstacle(const struct mu_status_node *node, struct mu_failure_mark mark)
 {
+    if (mark.cause == MU_SERIES_CRASH && mark.phase == MU_SERIES_STABLE) {
+        mark.count = mu_failure_sum_counts(node->attributes, node->attributes_count, mark.resource);
+    }
     return mark.kind == MU_MARK_DRILL || (mark.is_loop && mark.count >= MU_FAILURE_LOOP_COUNT &&
                                           !mu_failure_mark_is_repaired(&mark));
 }
@@ -220,7 +224,7 @@ marked_obstacles_add(struct mu_arena *arena, const struct mu_status *status,
         uint32_t at = 0;
 
         while (mu_failure_mark_next(node->attributes, node->attributes_count, &at, &mark)) {
-            if (is_obstacle(mark)) {
+            if (is_obstacle(node, mark)) {
                 *mu_vec_add(arena, &all) = (struct mu_audit_obstacle){
                     .resource = mu_arena_strndup(arena, mark.resource, strcspn(mark.resource, ":")),
                     .node = node->name,
@@ -907,7 +911,8 @@ obstacle_describe(const struct mu_snapshot *snapshot, const char *resource, cons
     const bool has_looped =
         MU_ANY(node, snapshot->status->nodes, snapshot->status->nodes_count,
                mu_text_equal(node->name, name) &&
-                   is_obstacle(mu_failure_mark_find(node->attributes, node->attributes_count,
+                   is_obstacle(node,
+                               mu_failure_mark_find(node->attributes, node->attributes_count,
                                                     MU_MARK_SERIES, resource)));
 
     return has_looped ? "was in a crash loop" : "failed the drill";
