@@ -9,6 +9,7 @@ enum {
     RETRY_MS_MAX = 1000,
     SLOW_TIMEOUT_MS = 30000,
     CONFIRMATION_MS = 2000, /* A wrong answer that lasts for so long is no accident of the start. */
+    TRY_MS = 120000, /* Most restarts of a backend are shorter, and so cost only one failover. */
     ENDURANCE_MS = 600000,
     BACKEND_ENDURANCE_MS = 3600000,
     RELAPSE_MS = 60000,
@@ -114,7 +115,7 @@ is_recovery_futile(enum mu_health_outcome outcome, const struct mu_health_remedi
 }
 
 /* Two nodes can have separate faults, of which only the other node's gets repaired. The
- * recovery is therefore tried again after a long time. */
+ * recovery is therefore tried again after a long time. A further node gets its one try early. */
 static bool
 is_still_futile(const struct mu_health_policy *policy, const struct mu_health_remedies *remedies,
                 struct mu_instant now)
@@ -122,6 +123,10 @@ is_still_futile(const struct mu_health_policy *policy, const struct mu_health_re
     const struct mu_health_endurance *endurance = &policy->endurance;
 
     if (!remedies->may_endure || (endurance->awaits_node && remedies->has_untried_node)) {
+        return false;
+    }
+    if (endurance->is_first_try && remedies->is_round_open &&
+        now.ms - endurance->since.ms >= TRY_MS) {
         return false;
     }
     return (policy->outcome == endurance->outcome || is_answer(policy->outcome)) &&
@@ -160,6 +165,7 @@ failure_evaluate(struct mu_health_policy *policy, const struct mu_health_check *
         policy->endurance = (struct mu_health_endurance){
             .outcome = policy->outcome,
             .since = now,
+            .is_first_try = !remedies->has_failed_here,
             .awaits_node = !remedies->has_untried_node && !remedies->has_failed_elsewhere};
         policy->failures = 0;
         policy->verdict = MU_HEALTH_ENDURED;

@@ -41,13 +41,15 @@ struct mu_health_remedies {
     bool has_failed_elsewhere;
     bool has_start_failed_elsewhere;
     bool has_untried_node;
-    bool is_retry; /* The scheduler has found no other node (failure-backoff). */
+    bool is_round_open; /* Its node has its first try in this outage, and another has had none. */
+    bool is_retry;      /* The scheduler has found no other node (failure-backoff). */
 };
 
 struct mu_health_endurance {
     enum mu_health_outcome outcome; /* The failure that is endured; MU_HEALTH_PASS: none. */
     struct mu_instant since;
-    bool awaits_node; /* It ends when there is another node to try. */
+    bool awaits_node;  /* It ends when there is another node to try. */
+    bool is_first_try; /* It does not follow a restart on the same node. */
 };
 
 /* Initially zero, except for the first two members. */

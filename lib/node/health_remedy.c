@@ -9,6 +9,8 @@
 #include "replica/evidence.h"
 #include "replica/safety.h"
 
+enum { ROUND_MS_PER_NODE = 300000 }; /* This covers a start and a try with its grace period. */
+
 static const struct mu_state_history *
 failure_find(const struct mu_state *state, const struct mu_state_node *node, const char *resource)
 {
@@ -101,6 +103,36 @@ may_take_over(struct mu_core *core, const struct mu_state_node *node, uint32_t p
            (state->config->options.symmetric_cluster || mu_device_is_opted_in(&context));
 }
 
+/* Failures that were old at the start on 'node_id' belong to another outage. A return to a node
+ * closes the round, because the scheduler then has a reason to avoid the remaining ones. */
+static bool
+is_round_open(struct mu_core *core, uint32_t node_id, const char *resource, uint32_t primitive)
+{
+    const struct mu_state *state = &core->state;
+    const struct mu_state_history *start = mu_evidence_find_last_op(state, node_id, resource);
+    const int64_t round_ms = (int64_t)state->nodes_count * ROUND_MS_PER_NODE;
+    /* After a probe, the time of the start is unknown. */
+    const int64_t since_ms =
+        start && mu_text_equal(start->op.name, "start") ? start->changed_ms - round_ms : 0;
+    bool is_open = false;
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        const struct mu_state_history *failure = failure_find(state, node, resource);
+        const bool is_tried =
+            failure && failure->rc == MU_RC_HEALTH_CHECK && failure->changed_ms > since_ms;
+
+        if (node->id == node_id && is_tried) {
+            return false;
+        }
+        if (node->id != node_id && !is_tried && !is_open) {
+            is_open =
+                !is_unable_to_start(state, node, resource) && may_take_over(core, node, primitive);
+        }
+    }
+    return is_open;
+}
+
 struct mu_health_remedies
 mu_health_remedy_list(struct mu_core *core, uint32_t node_id, const char *resource,
                       enum mu_health_stage stage)
@@ -138,6 +170,8 @@ mu_health_remedy_list(struct mu_core *core, uint32_t node_id, const char *resour
                 !is_unable_to_start(state, node, resource) && may_take_over(core, node, primitive);
         }
     }
+    found.is_round_open = stage == MU_HEALTH_STAGE_ENDURING && !is_cloned(config, primitive) &&
+                          is_round_open(core, node_id, resource, primitive);
     return found;
 }
 

@@ -45,6 +45,21 @@ is_allowed(const struct mu_sched_resource *top, uint32_t node)
            MU_ALL(member, top->children, top->children_count, (*member)->scores[node] >= 0);
 }
 
+/* The node with the oldest failure is next, so that two nodes do not take turns beside a third. */
+static int32_t
+failure_score(struct mu_sched *sched, const struct mu_sched_resource *resource,
+              const struct mu_status_op *failure)
+{
+    int32_t rank = 1;
+
+    for (uint32_t node = 0; node < sched->nodes_count; node++) {
+        const struct mu_status_op *other = objection_find(sched, resource, node);
+
+        rank += other && other->last_change_ms < failure->last_change_ms;
+    }
+    return FAILED_BEFORE_SCORE / rank;
+}
+
 static void
 others_prefer(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
@@ -61,14 +76,16 @@ others_prefer(struct mu_sched *sched, struct mu_sched_resource *resource)
     }
     for (uint32_t node = 0; node < sched->nodes_count; node++) {
         const struct mu_failure_mark mark = mu_stale_find_series(sched, resource, node);
+        const struct mu_status_op *objection = objection_find(sched, resource, node);
 
         if (!is_allowed(top, node)) {
             continue;
         }
-        if (!objection_find(sched, resource, node)) {
+        if (!objection) {
             mu_score_give(sched, resource, node, NEVER_FAILED_SCORE, &reason);
         } else if (mark.count == 0 || mark.phase != MU_SERIES_FAILED) {
-            mu_score_give(sched, resource, node, FAILED_BEFORE_SCORE, &reason);
+            mu_score_give(sched, resource, node, failure_score(sched, resource, objection),
+                          &reason);
         }
     }
 }
