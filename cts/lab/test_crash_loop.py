@@ -84,6 +84,15 @@ class CrashLoop(LabTest):
         self.lab.wait(lambda: self.status()["health"] == "healthy" and self.lab.both("/run/late"),
                       "late has recovered")
 
+    def test_a_standby_is_untested_after_its_ban(self):
+        self.meta("hold-time", "0")
+        self.good("node", "status-attr", "node2", "set", "#failed-untested-app", "1,1,0,3,0,0,0,0,0,8")
+        self.lab.wait(lambda: self.status()["cluster"].get("tolerance_unverified"), "the tolerance is unverified")
+        self.await_health("healthy", 1)
+        self.assertIn("failed to start on node2, and is untested", self.problem()["text"])
+        self.good("drill", "--live", "app", "--yes", "--output", "/run/untested")
+        self.lab.wait(lambda: "is untested" not in str(self.status()), "the drill has tested node2")
+
     def test_a_loop_without_a_threshold_is_not_healthy(self):
         self.meta("migration-threshold", "INFINITY")
         self.meta("hold-time", "0")

@@ -53,6 +53,7 @@
  *   degraded               shows the monitors whose result is "degraded"
  *   failures               shows the failures that are on record
  *   loops                  shows the crash loops that are on record
+ *   untested               shows the nodes that are untested since a failure
  *   elapse SECONDS [TEXT]  shows what happens, or only the lines that contain the text
  *   settle [SECONDS]       waits, without showing, until nothing is to be done
  *   show                   shows what runs where, in truth
@@ -475,7 +476,7 @@ show_failures(const struct script *script)
 }
 
 static void
-show_loops(const struct script *script)
+show_marks(const struct script *script, enum mu_failure_mark_kind kind)
 {
     const struct mu_state *state = state_of_any(script->sim);
 
@@ -485,7 +486,10 @@ show_loops(const struct script *script)
         uint32_t at = 0;
 
         while (mu_failure_mark_next(node->attributes, node->attributes_count, &at, &mark)) {
-            if (mark.is_loop && !mu_failure_mark_is_repaired(&mark)) {
+            if (mark.kind == kind && kind == MU_MARK_UNTESTED) {
+                fprintf(script->out, "  %s on %s%s\n", mark.resource, node->name,
+                        mark.until_ms > 0 ? ", expires" : "");
+            } else if (mark.kind == kind && mark.is_loop && !mu_failure_mark_is_repaired(&mark)) {
                 fprintf(script->out, "  %s on %s\n", mark.resource, node->name);
             }
         }
@@ -870,7 +874,9 @@ play_line(struct script *script, char *line)
     } else if (is_command(words, count, "failures", 1)) {
         show_failures(script);
     } else if (is_command(words, count, "loops", 1)) {
-        show_loops(script);
+        show_marks(script, MU_MARK_SERIES);
+    } else if (is_command(words, count, "untested", 1)) {
+        show_marks(script, MU_MARK_UNTESTED);
     } else if (is_command(words, count, "record", 1)) {
         show_record(script);
     } else if (is_command(words, count, "changed", 1)) {

@@ -201,6 +201,18 @@ START_TEST(a_past_loop_counts_as_long_as_its_failures)
 }
 END_TEST
 
+START_TEST(an_untested_standby_matters_only_without_another)
+{
+    cluster(3, POWER WEB, _i ? HOME BAN("web", "n3") : HOME);
+    standby_mark((struct mu_failure_mark){.kind = MU_MARK_UNTESTED, .resource = "web", .count = 1});
+    ck_assert_int_eq(verdict()->is_unverified, _i);
+    ck_assert_str_eq(
+        verdict()->text,
+        _i ? "tolerates 1 node failure (unverified: web is untested on n2 since it failed there)"
+           : "tolerates 1 node failure");
+}
+END_TEST
+
 int
 main(void)
 {
@@ -218,6 +230,7 @@ main(void)
     tcase_add_test(tests, only_wanted_services_count);
     tcase_add_test(tests, the_service_behind_an_address_is_unverified);
     tcase_add_test(tests, a_past_loop_counts_as_long_as_its_failures);
+    tcase_add_loop_test(tests, an_untested_standby_matters_only_without_another, 0, 2);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

@@ -16,10 +16,12 @@
 #define MU_FAILURE_MARK_SERIES MU_FAILURE_MARK "series-" /* Failures in close succession. */
 #define MU_FAILURE_MARK_STOPS MU_FAILURE_MARK "stops-"   /* Failed stops; outlives a reboot. */
 #define MU_FAILURE_MARK_DRILL MU_FAILURE_MARK "drill-"   /* A failed live drill; likewise. */
+/* A failed start or a crash loop with no start on that node since; outlives a ban and a reboot. */
+#define MU_FAILURE_MARK_UNTESTED MU_FAILURE_MARK "untested-"
 
 enum { MU_FAILURE_LOOP_COUNT = 3 }; /* So many failures in a series are a loop. */
 
-enum mu_failure_mark_kind { MU_MARK_SERIES, MU_MARK_STOPS, MU_MARK_DRILL };
+enum mu_failure_mark_kind { MU_MARK_SERIES, MU_MARK_STOPS, MU_MARK_UNTESTED, MU_MARK_DRILL };
 
 enum mu_failure_phase {
     MU_SERIES_FAILED,  /* The resource has not started since the last failure. */
@@ -41,7 +43,7 @@ struct mu_failure_mark {
     int64_t last_ms;  /* Wall clock of the last failure. */
     int64_t until_ms; /* Wall clock at which the phase or the mark ends; 0: never. */
     /* Only for a series, except that a drill has 'is_here' if no operation has failed, so that the
-     * cluster would not try another node: */
+     * cluster would not try another node, and that an untested node has 'phase' and 'cause': */
     enum mu_failure_phase phase;
     int64_t retries;    /* How many retries have failed. */
     int64_t started_ms; /* Wall clock of the start after the last failure. */

@@ -18,6 +18,7 @@ enum {
     SLOW_LOOP_COUNT = 2 * MU_FAILURE_LOOP_COUNT, /* So many are a loop even after longer runs. */
     STREAK_OF_ONE_RUN = 2,                       /* The crashes before and after it. */
     STOPS_GAP_MS = 24 * 3600 * 1000,
+    SHARED_CAUSE_MS = 24 * 3600 * 1000,
     TICK_MS = 1000, /* By so much the state's wall clock can be late. */
 };
 
@@ -244,6 +245,47 @@ is_needed_by_replica(const struct mu_state *state, const struct mu_state_node *n
                                  mu_params_is_promotable(state->config, primitive, state->wall_ms));
 }
 
+/* ---- Untested nodes ------------------------------------------------------------------- */
+
+/* A node that has failed alone before keeps its lasting mark. */
+static void
+untested_record(struct mu_apply *apply, struct mu_state_node *node, const char *resource,
+                enum mu_failure_cause cause)
+{
+    struct mu_failure_mark mark = mark_find(node, MU_MARK_UNTESTED, resource);
+
+    mark.phase = mark.until_ms > 0 ? MU_SERIES_FAILED : mark.phase;
+    mark.count = 1;
+    mark.cause = cause;
+    mark.last_ms = apply->state->wall_ms;
+    mark.until_ms = 0;
+    mark_write(apply, node, &mark);
+}
+
+/* If 'resource' has started on a 'host' that has failed alike in the same outage, the cause was
+ * shared, and the other marks expire. They stay for a while, because a faulty file might have been
+ * repaired on that host only. */
+static void
+untested_resolve(struct mu_apply *apply, const struct mu_state_node *host, const char *resource)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_failure_mark own = mark_find(host, MU_MARK_UNTESTED, resource);
+    const bool is_shared = own.cause == MU_SERIES_START && own.phase == MU_SERIES_FAILED;
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+        struct mu_failure_mark mark = mark_find(node, MU_MARK_UNTESTED, resource);
+
+        if (mark.count > 0 && (node == host || mark.phase == MU_SERIES_FAILED)) {
+            mark.count = node == host ? 0 : mark.count;
+            mark.phase = MU_SERIES_STABLE;
+            mark.until_ms =
+                is_shared && mark.cause == own.cause ? state->wall_ms + SHARED_CAUSE_MS : 0;
+            mark_write(apply, node, &mark);
+        }
+    }
+}
+
 /* ---- Series --------------------------------------------------------------------------- */
 
 static bool
@@ -427,6 +469,9 @@ series_extend(struct mu_apply *apply, struct mu_state_node *node, uint32_t primi
     } else {
         crash_classify(apply, primitive, &previous, &mark);
     }
+    if (does_separate && (is_start || mark.is_loop)) {
+        untested_record(apply, node, op->resource, is_start ? MU_SERIES_START : MU_SERIES_CRASH);
+    }
     mark.was_primary =
         mu_params_is_promotable(state->config, primitive, state->wall_ms)
             ? !mark.is_stale && is_last_primary(state, node, primitive,
@@ -552,7 +597,11 @@ mu_failure_record_on_success(struct mu_apply *apply, const struct mu_pending_op 
     const uint32_t primitive = is_up && is_enabled(state)
                                    ? mu_state_find_primitive(state->config, resource)
                                    : MU_CONFIG_NONE;
+    const struct mu_state_node *host = mu_state_find_node(state, operation->node_id);
 
+    if (primitive != MU_CONFIG_NONE && host) {
+        untested_resolve(apply, host, resource);
+    }
     if (primitive != MU_CONFIG_NONE && operation->task == MU_TASK_PROMOTE) {
         host_promotion_record(apply, operation->node_id, primitive);
     }
@@ -826,7 +875,8 @@ mark_revise(struct mu_apply *apply, struct mu_state_node *node, struct mu_failur
     const int64_t until_ms = mark->until_ms;
 
     (void)node;
-    if (primitive == MU_CONFIG_NONE) {
+    if (primitive == MU_CONFIG_NONE ||
+        (mark->kind == MU_MARK_UNTESTED && !does_separate_causes(state, primitive))) {
         mark->count = 0;
     } else if (mark->phase == MU_SERIES_HOLDING) {
         series_advance(apply, primitive, mark); /* The hold time can have changed. */

@@ -37,6 +37,7 @@ attribute_prefix_length(const char *text, size_t length)
                                            MU_UPDATE_MARK_RETURN,
                                            MU_FAILURE_MARK_SERIES,
                                            MU_FAILURE_MARK_STOPS,
+                                           MU_FAILURE_MARK_UNTESTED,
                                            MU_FAILURE_MARK_DRILL,
                                            MU_OUTSIDE_CHECK_LOST,
                                            MU_OUTSIDE_CHECK_UNKNOWN,

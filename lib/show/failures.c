@@ -414,6 +414,36 @@ add_series(struct report *report, const struct mu_state_node *node,
     }
 }
 
+/* The expiry of a ban proves no repair. */
+static void
+add_untested(struct report *report, const struct mu_state_node *node,
+             const struct mu_failure_mark *mark)
+{
+    const struct mu_tree_item *instance = find_instance(report, mark->resource, node->name);
+    const struct mu_state_history key = {
+        .node_id = node->id, .op.resource = mark->resource, .slot = MU_SLOT_FAILURE};
+    struct mu_diagnostic problem;
+
+    if (!is_well(report, instance, node) || mu_state_find_history(report->sight->state, &key) ||
+        mu_text_equal(report->sight->snapshot->status->nodes[instance->nodes[0]].name,
+                      node->name)) {
+        return;
+    }
+    problem = problem_make(
+        report, node, mark,
+        mu_text_make(report->arena, "%s on %s, and is untested there since",
+                     mark->cause == MU_SERIES_START ? "failed to start" : "kept failing",
+                     node->name));
+    problem.severity = MU_SEVERITY_NOTICE;
+    problem.detail = mu_text_make(
+        report->arena,
+        "a failover to %s might fail; test it with a move there or \"muster drill --live %s\", or clean up after a repair",
+        node->name, mark->resource);
+    problem.remedies.command =
+        mu_text_make(report->arena, "muster resource cleanup %s %s", mark->resource, node->name);
+    add(report, &problem);
+}
+
 struct mu_diagnostics
 mu_failures_list(const struct mu_status_context *context, const struct mu_tree *tree,
                  struct mu_arena *arena)
@@ -436,6 +466,8 @@ mu_failures_list(const struct mu_status_context *context, const struct mu_tree *
         while (mu_failure_mark_next(node->attributes, node->attributes_count, &at, &mark)) {
             if (mark.kind == MU_MARK_SERIES) {
                 add_series(&report, node, &mark);
+            } else if (mark.kind == MU_MARK_UNTESTED) {
+                add_untested(&report, node, &mark);
             }
         }
     }

@@ -3,7 +3,9 @@
 
 #include "base/size.h"
 #include "base/text.h"
+#include "base/vec.h"
 #include "model/address_link.h"
+#include "model/failure_mark.h"
 #include "model/health_check.h"
 #include "sched/replication.h"
 #include "whatif/audit_bundle.h"
@@ -204,6 +206,55 @@ checked_address_find(const struct mu_audit *audit)
     return NULL;
 }
 
+/* Returns 'audit' with further obstacles, for the nodes that are untested since a failure. */
+static struct mu_audit
+untested_assume_broken(struct mu_arena *arena, struct mu_audit audit)
+{
+    const struct mu_status *status = audit.snapshot->status;
+    MU_VEC(struct mu_audit_obstacle) all = {0};
+
+    for (uint32_t i = 0; i < audit.facts.obstacles_count; i++) {
+        *mu_vec_add(arena, &all) = audit.facts.obstacles[i];
+    }
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        const struct mu_status_node *node = &status->nodes[i];
+        struct mu_failure_mark mark;
+        uint32_t at = 0;
+
+        while (mu_failure_mark_next(node->attributes, node->attributes_count, &at, &mark)) {
+            if (mark.kind == MU_MARK_UNTESTED) {
+                *mu_vec_add(arena, &all) =
+                    (struct mu_audit_obstacle){.resource = mark.resource, .node = node->name};
+            }
+        }
+    }
+    audit.facts.obstacles = all.items;
+    audit.facts.obstacles_count = (uint32_t)all.count;
+    return audit;
+}
+
+/* Returns why a tolerance might rely on an untested node, or null. Only single failures are
+ * simulated again, because the others are many. */
+static const char *
+untested_describe(struct mu_arena *arena, struct search *search, uint32_t tolerates)
+{
+    const struct mu_audit worst = untested_assume_broken(arena, *search->audit);
+    const uint32_t first = search->audit->facts.obstacles_count;
+    const uint32_t count = worst.facts.obstacles_count - first;
+    bool might_rely = count > 0 && tolerates > 1;
+
+    for (uint32_t i = 0; count > 0 && !might_rely && i < search->online_count; i++) {
+        mu_arena_reset(&search->scratch);
+        might_rely = mu_audit_lose(&search->scratch, &worst, &search->online[i], 1)->cause != NULL;
+    }
+    if (!might_rely || !worst.facts.obstacles) {
+        return NULL;
+    }
+    return mu_text_make(arena, "%s is untested on %s since it failed there%s",
+                        worst.facts.obstacles[first].resource, worst.facts.obstacles[first].node,
+                        count > 1 ? mu_text_make(arena, ", and %u more", count - 1) : "");
+}
+
 const char *
 mu_verdict_format_no_tolerance(struct mu_arena *arena, const char *cause)
 {
@@ -220,6 +271,7 @@ mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit, const bool
         .audit = audit, .known = known, .online = mu_arena_new(arena, uint32_t, count)};
     const char *address = checked_address_find(audit);
     const char *cause;
+    const char *doubt;
 
     mu_arena_init(&search.scratch, scratch_size_max);
     cause = single_node_losses_simulate(arena, &search, causes);
@@ -230,15 +282,17 @@ mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit, const bool
            tolerates_n_node_losses(arena, &search, verdict->tolerates + 1)) {
         verdict->tolerates++;
     }
+    doubt = cause ? NULL : untested_describe(arena, &search, verdict->tolerates);
+    if (!cause && !doubt && address) {
+        doubt = mu_text_make(arena, "the service behind %s is checked on one node only", address);
+    }
     mu_arena_done(&search.scratch);
     verdict->text = cause ? mu_verdict_format_no_tolerance(arena, cause)
                           : mu_text_make(arena, "tolerates %u node failure%s%s", verdict->tolerates,
                                          verdict->tolerates == 1 ? "" : "s", caveat_text(audit));
-    verdict->is_unverified = !cause && address;
-    if (verdict->is_unverified) {
-        verdict->text = mu_text_make(
-            arena, "%s (unverified: the service behind %s is checked on one node only)",
-            verdict->text, address);
+    verdict->is_unverified = doubt != NULL;
+    if (doubt) {
+        verdict->text = mu_text_make(arena, "%s (unverified: %s)", verdict->text, doubt);
     }
     if (!cause && audit->remotes.skipped > 0) {
         verdict->text =
