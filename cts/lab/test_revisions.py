@@ -137,13 +137,15 @@ class Revisions(LabTest):
     def test_rollback_undoes_the_change_of_a_script_or_fails(self):
         self.replicate()
         before = self.configuration()
-        self.assertIn("might be yours", self.tool("rollback", "-1", "--yes").stderr)
+        self.assertRegex(self.tool("rollback", "-1", "--yes").stderr,
+                         r"might be yours.*data record.*muster rollback 0\.\d+ --yes")
+        previous = self.log()[0]["revision"]
         rack = (f"{PCMK}/crm_attribute", "-n", "rack", "-v", "7")
         self.lab.run("node1", *rack)
         self.mark("worse")
         self.assertIn("rack=7", self.good("diff", "-1"))
         at_terminal = self.lab.shell("node1", "! script -qec 'muster rollback -1 --yes' /dev/null")
-        self.assertIn("might be yours", " ".join(at_terminal.split()))
+        self.assertRegex(" ".join(at_terminal.split()), f"might be yours.*muster rollback {previous} --yes")
         self.good("rollback", "-1", "--yes")
         self.assertEqual(self.configuration(), before.replace("stale", "worse"))
         revision = self.log()[0]["revision"]

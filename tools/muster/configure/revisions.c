@@ -35,6 +35,7 @@ struct undone {
     MU_VEC(const char *) foreign; /* For "-N": the titles of those by other users. */
     MU_VEC(const char *) skipped; /* For "-N": the titles of later ones by this user's scripts. */
     const char *doubt; /* For "-1": why it might not be the caller's last change; or null. */
+    const char *before_job; /* The revision before that change; null if it is a data record. */
     enum mu_preserve_scope scope;
     enum mu_preserve_mode mode;
 };
@@ -332,7 +333,7 @@ undone_note(struct mu_tool *tool, json_t *revision, enum counting counting, cons
         *mu_vec_add(&tool->arena, &undone->foreign) = text;
     } else if (counting != COUNTED && counting != SKIPPED && !undone->newest) {
         *mu_vec_add(&tool->arena, &undone->skipped) = text;
-        if (counting != ELSEWHERE) {
+        if (counting != ELSEWHERE && !undone->before_job) {
             undone->doubt = mu_text_make(
                 &tool->arena, "a script or a hook made a change that might be yours (%s)", text);
         }
@@ -369,6 +370,10 @@ undone_find(struct mu_tool *tool, const struct told *target, struct undone *ret_
         }
         if (target->is_relative) {
             undone_note(tool, one, counting, mu_field_text(hello, "user"), ret_undone);
+            if (counting == PERHAPS_JOB && !ret_undone->newest && !ret_undone->before_job) {
+                ret_undone->before_job = mu_arena_strdup(
+                    &tool->arena, mu_field_text(json_array_get(revisions, i + 1), "revision"));
+            }
             has_own_script |= is_program && counting == COUNTED;
             has_other_program |= is_program && counting != COUNTED && ret_undone->newest;
         } else if (counting == ELSEWHERE || counting == PERHAPS_JOB) {
@@ -413,6 +418,23 @@ restore_limit(struct mu_cib_edit *edit, const struct undone *undone)
     return code;
 }
 
+/* A rollback to a numbered revision undoes the later changes of scripts, but no data record. */
+static const char *
+doubt_remedy_describe(struct mu_tool *tool, const struct told *told, const struct undone *undone)
+{
+    if (!undone->before_job) {
+        return mu_text_make(&tool->arena,
+                            "a rollback keeps that data record; to undo the change before it, run "
+                            "\"muster rollback %s --yes\"",
+                            told->name);
+    }
+    return mu_text_make(&tool->arena,
+                        "to return to the revision before it, run \"muster rollback %s --yes\"; to "
+                        "keep it and undo the previous change, run \"muster rollback -1\" at a "
+                        "terminal, without --yes",
+                        undone->before_job);
+}
+
 /* Shows the way back, asks, goes. */
 static int
 go_back(struct mu_tool *tool, const struct told *told, const struct undone *undone,
@@ -425,9 +447,8 @@ go_back(struct mu_tool *tool, const struct told *told, const struct undone *undo
         code = mu_diagnostic_refuse(
             tool,
             mu_text_make(&tool->arena,
-                         "cannot roll back to \"-1\": %s; nothing was changed; specify a revision "
-                         "from \"muster revisions\", such as %s",
-                         undone->doubt, told->name),
+                         "cannot roll back to \"-1\": %s; nothing was changed; %s",
+                         undone->doubt, doubt_remedy_describe(tool, told, undone)),
             false);
     }
     code = code ? code : restore_limit(edit, undone);
