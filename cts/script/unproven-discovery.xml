@@ -8,7 +8,7 @@
       </instance_attributes>
     </primitive>
     <group id="shop">
-      <primitive id="app" class="ocf" provider="sim" type="Work">
+      <primitive id="app" class="ocf" provider="heartbeat" type="Work">
         <instance_attributes id="app-params">
           <nvpair id="app-path" name="path" value="wrong"/>
         </instance_attributes>

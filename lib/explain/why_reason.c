@@ -268,7 +268,7 @@ threshold_text(const struct mu_why *why, const struct mu_plan_reason *reason)
 static const char *
 unproven_text(const struct mu_why *why, const struct mu_plan_reason *reason)
 {
-    return mu_text_make(why->arena, "its agent has never worked, and on %s %s",
+    return mu_text_make(why->arena, "its agent is not known to work, and on %s %s",
                         node_name(why, reason->other_node),
                         reason->op ? mu_names_failure(why->arena, reason->op) : "its stop failed");
 }

@@ -42,13 +42,18 @@ agent_of(const struct mu_config_resource *primitive)
 }
 
 static struct mu_state_new_agent *
-agent_find(const struct mu_state *state, const char *resource, struct mu_agent_spec agent)
+key_find(const struct mu_state_unproven *list, uint64_t key)
 {
-    const struct mu_state_unproven *list = &state->unproven;
-    const uint64_t key = list->agents_count > 0 ? key_make(resource, agent) : 0;
     const uint32_t at = MU_LOWER_BOUND(one, list->agents, list->agents_count, one->key < key);
 
     return at < list->agents_count && list->agents[at].key == key ? &list->agents[at] : NULL;
+}
+
+static struct mu_state_new_agent *
+agent_find(const struct mu_state *state, const char *resource, struct mu_agent_spec agent)
+{
+    return state->unproven.agents_count > 0 ? key_find(&state->unproven, key_make(resource, agent))
+                                            : NULL;
 }
 
 static int
@@ -88,6 +93,13 @@ is_adopting(const struct mu_state *state)
                   mu_text_equal_or_null(set->id, MU_ADOPT_MARK_ID));
 }
 
+static bool
+can_be_blocked(const struct mu_config_resource *one)
+{
+    return one->kind == MU_RESOURCE_PRIMITIVE && one->agent_class != MU_AGENT_FENCE &&
+           one->remote_node == MU_CONFIG_NONE;
+}
+
 void
 mu_unproven_add_new(struct mu_apply *apply, const struct mu_removed *former)
 {
@@ -109,8 +121,7 @@ mu_unproven_add_new(struct mu_apply *apply, const struct mu_removed *former)
     for (uint32_t i = 0; i < config->resources_count; i++) {
         const struct mu_config_resource *one = &config->resources[i];
 
-        if (!is_known[i] && one->kind == MU_RESOURCE_PRIMITIVE &&
-            one->agent_class != MU_AGENT_FENCE && one->remote_node == MU_CONFIG_NONE) {
+        if (!is_known[i] && can_be_blocked(one)) {
             MU_ROWS_ROOM(state->arena, list->agents, list->agents_count, list->agents_capacity);
             list->agents[list->agents_count++] =
                 (struct mu_state_new_agent){.key = key_make(one->id, agent_of(one)),
@@ -225,8 +236,8 @@ abandonment_trace(struct mu_apply *apply, uint32_t node_id, const char *resource
                                    .node = mu_apply_node_name(apply, node_id)};
 
     mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_RESULT, &about,
-                   "ignoring the failed stop of resource \"%s\" on node \"%s\": its agent has "
-                   "never worked, and is no longer configured; check the node for leftovers",
+                   "ignoring the failed stop of resource \"%s\" on node \"%s\": its agent is "
+                   "not known to work, and no longer configured; check the node for leftovers",
                    resource, about.node);
 }
 
@@ -269,6 +280,107 @@ follows_good_start(const struct mu_state *state, const struct mu_state_history *
            (!failure || failure->call_id < last->call_id);
 }
 
+/* A health check runs only after the agent has reported success. */
+static bool
+shows_running(const struct mu_state_history *entry)
+{
+    return entry->status == MU_OP_STATUS_DONE &&
+           (mu_status_rc_is_running(entry->rc) || entry->rc == MU_RC_HEALTH_CHECK) &&
+           mu_names_is_among(entry->op.name, "start monitor promote migrate_from");
+}
+
+static bool
+is_failed_stop(const struct mu_state_history *entry)
+{
+    return mu_text_equal(entry->op.name, "stop") && entry->status != MU_OP_STATUS_CANCELLED &&
+           (entry->status != MU_OP_STATUS_DONE || entry->rc != MU_RC_OK);
+}
+
+/* Returns whether a node (0: any node) was fenced for the primitive of 'entry'. */
+static bool
+was_fenced_for(const struct mu_state *state, uint32_t node_id, const struct mu_state_history *entry)
+{
+    return MU_ANY(fence, state->fences, state->fences_count,
+                  fence->state == MU_FENCE_DONE && (node_id == 0 || fence->target_id == node_id) &&
+                      key_make(fence->cause_resource, entry->agent) ==
+                          key_make(entry->op.resource, entry->agent));
+}
+
+/* A block would also stop the instances that the cluster has started on other nodes. */
+static bool
+is_serving_clone(const struct mu_state *state, uint32_t primitive, const char *id)
+{
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_history *last =
+            mu_evidence_find_last_op(state, state->nodes[i].id, id);
+
+        if (last && shows_running(last) &&
+            (!mu_text_equal(last->op.name, "monitor") || last->rc == MU_RC_PROMOTED)) {
+            return mu_intent_is_multi_instance(state->config, primitive);
+        }
+    }
+    return false;
+}
+
+/* Returns whether 'stop' follows a probe that found the resource running in spite of a fencing. */
+static bool
+has_survived_fencing(const struct mu_state *state, const struct mu_state_history *stop)
+{
+    const char *id = stop->op.resource;
+    const struct mu_state_history *last = mu_evidence_find_last_op(state, stop->node_id, id);
+    const uint32_t index = mu_state_find_primitive(state->config, id);
+
+    return last && mu_text_equal(last->op.name, "monitor") && shows_running(last) &&
+           !mu_evidence_needs_probe(state, last) && !mu_evidence_has_former_agent(state, stop) &&
+           index != MU_CONFIG_NONE && can_be_blocked(&state->config->resources[index]) &&
+           was_fenced_for(state, stop->node_id, stop) && !is_serving_clone(state, index, id);
+}
+
+/* The disks get such a row only with a block. */
+static void
+key_add(struct mu_state *state, uint64_t key)
+{
+    struct mu_state_unproven *list = &state->unproven;
+
+    if (!key_find(list, key)) {
+        MU_ROWS_ROOM(state->arena, list->agents, list->agents_count, list->agents_capacity);
+        list->agents[list->agents_count++] =
+            (struct mu_state_new_agent){.key = key, .store_ms = INT64_MAX};
+        MU_SORT(list->agents, list->agents_count, agent_cmp);
+    }
+}
+
+/* Lists an agent again if a fencing has not helped, because the next one would not either. The
+ * history ends with the fencing, so a row with a key for the node remembers the failed stop, until
+ * the resource is seen stopped or is started there. */
+static void
+proof_reconsider(struct mu_apply *apply, const struct mu_state_history *entry)
+{
+    struct mu_state *state = apply->state;
+    struct mu_state_unproven *list = &state->unproven;
+    uint64_t key;
+    uint64_t node_key;
+
+    if ((list->agents_count == 0 && !is_failed_stop(entry)) ||
+        mu_state_level(state) < MU_FEATURE_UNPROVEN) {
+        return;
+    }
+    key = key_make(entry->op.resource, entry->agent);
+    node_key = key ^ entry->node_id;
+    if (is_failed_stop(entry)) {
+        if (key_find(list, node_key) && has_survived_fencing(state, entry) &&
+            !has_own_recovery(apply, entry)) {
+            key_add(state, key);
+        } else {
+            key_add(state, node_key);
+        }
+    } else if (key_find(list, node_key) &&
+               (entry->rc == MU_RC_NOT_RUNNING ||
+                mu_names_is_among(entry->op.name, "start stop migrate_from"))) {
+        MU_KEEP_IF(one, list->agents, list->agents_count, one->key != node_key);
+    }
+}
+
 void
 mu_unproven_on_result(struct mu_apply *apply, struct mu_state_history *entry)
 {
@@ -276,7 +388,7 @@ mu_unproven_on_result(struct mu_apply *apply, struct mu_state_history *entry)
     struct mu_state_unproven *list = &state->unproven;
     const char *resource = entry->op.resource;
     const struct mu_state_block *block = mu_unproven_find_block(state, entry->node_id, resource);
-    struct mu_state_new_agent *agent = agent_find(state, resource, entry->agent);
+    struct mu_state_new_agent *agent;
     struct mu_state_block added = {.node_id = entry->node_id, .resource = resource};
 
     /* A node that has rejoined is probed, and that result replaces what was known. */
@@ -284,10 +396,9 @@ mu_unproven_on_result(struct mu_apply *apply, struct mu_state_history *entry)
         block_end(state, block);
         mu_apply_touch(apply);
     }
-    if (!agent || !mu_text_equal(entry->op.name, "stop") ||
-        entry->status == MU_OP_STATUS_CANCELLED ||
-        (entry->status == MU_OP_STATUS_DONE && entry->rc == MU_RC_OK) ||
-        follows_good_start(state, entry)) {
+    proof_reconsider(apply, entry);
+    agent = agent_find(state, resource, entry->agent);
+    if (!agent || !is_failed_stop(entry) || follows_good_start(state, entry)) {
         return;
     }
     added.key = agent->key;
@@ -303,13 +414,22 @@ mu_unproven_on_result(struct mu_apply *apply, struct mu_state_history *entry)
     }
 }
 
-/* A health check runs only after the agent has reported success. */
+/* Such an agent is known to tell a stopped resource from a running one. */
 static bool
-shows_running(const struct mu_state_history *entry)
+is_packaged(const struct mu_state_history *entry)
 {
-    return entry->status == MU_OP_STATUS_DONE &&
-           (mu_status_rc_is_running(entry->rc) || entry->rc == MU_RC_HEALTH_CHECK) &&
-           mu_names_is_among(entry->op.name, "start monitor promote migrate_from");
+    return entry->agent_class == MU_AGENT_SYSTEMD ||
+           (entry->agent_class == MU_AGENT_OCF &&
+            mu_names_is_among(entry->agent.provider, "heartbeat linbit muster pacemaker"));
+}
+
+static bool
+monitors_promoted(const struct mu_state *state, const struct mu_config_op *op)
+{
+    const char *role = mu_config_lookup(&op->meta, "role",
+                                        &(struct mu_rule_input){.now_ms = state->wall_ms}, NULL);
+
+    return op->interval_ms > 0 && !op->is_off && role && mu_names_is_among(role, "Promoted Master");
 }
 
 /* A script that starts its program in the background succeeds even with a wrong path. Without a
@@ -322,6 +442,10 @@ awaits_monitor(const struct mu_state *state, const struct mu_state_history *entr
     const struct mu_config_resource *primitive =
         index == MU_CONFIG_NONE ? NULL : &state->config->resources[index];
 
+    if (primitive && mu_text_equal(entry->op.name, "promote")) {
+        return !is_packaged(entry) &&
+               MU_ANY(op, primitive->ops, primitive->ops_count, monitors_promoted(state, op));
+    }
     return primitive && mu_text_equal(entry->op.name, "start") &&
            MU_ANY(op, primitive->ops, primitive->ops_count, op->interval_ms > 0 && !op->is_off);
 }
@@ -403,12 +527,33 @@ has_earlier_monitor(const struct mu_state *state, const char *resource)
     return false;
 }
 
+/* Returns whether a script that always exits 0 would have given the result of this monitor too,
+ * without any start. Neither a clone nor a single node has another probe to expose such a script.
+ */
+static bool
+repeats_probe(const struct mu_state *state, const struct mu_state_history *entry)
+{
+    const struct mu_state_history *last =
+        mu_evidence_find_last_op(state, entry->node_id, entry->op.resource);
+
+    return entry->op.interval_ms > 0 && entry->rc != MU_RC_PROMOTED && last &&
+           last->rc != MU_RC_NOT_RUNNING && !mu_names_is_among(last->op.name, "start migrate_from");
+}
+
 static bool
 is_proof(const struct mu_state *state, const struct mu_state_history *entry)
 {
+    const char *id = entry->op.resource;
+    /* What has proven the agent before a useless fencing must not prove it again. */
+    const bool needs_start = was_fenced_for(state, 0, entry);
+
     if (entry->op.interval_ms == 0 && mu_text_equal(entry->op.name, "monitor")) {
-        return have_probes_differed(state, entry->op.resource) ||
-               (entry->rc != MU_RC_NOT_RUNNING && has_earlier_monitor(state, entry->op.resource));
+        return !needs_start && (have_probes_differed(state, id) ||
+                                (is_packaged(entry) && entry->rc != MU_RC_NOT_RUNNING &&
+                                 has_earlier_monitor(state, id)));
+    }
+    if ((needs_start || !is_packaged(entry)) && repeats_probe(state, entry)) {
+        return false;
     }
     return shows_running(entry) && !awaits_monitor(state, entry) &&
            !may_be_found_twice(state, entry);

@@ -10,8 +10,8 @@
  * The block outlives the history of a node that leaves, because a failed start might have left
  * something there.
  *
- * Invariants: only what is known to be new is listed, so whatever loses the list restores the
- * fencing. Each block belongs to a configured, unproven primitive. */
+ * Invariants: only what is known to be new, or to outlast a fencing, is listed, so whatever loses
+ * the list restores the fencing. Each block belongs to a configured, unproven primitive. */
 
 #include "replica/apply.h"
 #include "replica/removed.h"

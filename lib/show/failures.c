@@ -361,8 +361,8 @@ add_failure(struct report *report, const struct mu_state_history *failure)
     problem = problem_make(report, node, &mark, failure_text(node, failure, arena));
     problem.since_ms = failure->changed_ms;
     if (mu_unproven_find_block(report->sight->state, node->id, failure->op.resource)) {
-        problem.detail = "blocked: its agent has never worked, so no node is fenced; correct the "
-                         "parameters, repair the agent and clean up, or delete the resource";
+        problem.detail = "blocked: its agent is not known to work, so no node is fenced; correct "
+                         "the parameters, repair the agent and clean up, or delete the resource";
     } else if (is_well(report, instance, node)) {
         problem.severity =
             is_unrecovered(report, instance, &mark) ? MU_SEVERITY_WARNING : MU_SEVERITY_NOTICE;
