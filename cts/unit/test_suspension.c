@@ -229,27 +229,48 @@ START_TEST(test_an_invalid_pattern_is_rejected_even_if_complex)
 }
 END_TEST
 
-START_TEST(test_failures_while_loading_omit_the_constraints_until_a_retry)
+START_TEST(test_failures_reduce_the_model_until_a_retry)
 {
+    static const struct mu_crash_record records[] = {
+        {.count = 3, .is_loading = true}, {.count = 4, .is_loading = true}, {.count = 6}};
     struct mu_snapshot *snapshot;
     struct mu_state *state;
     struct mu_span dump;
 
-    mu_lone_core_start(&lone, (struct mu_crash_record){.count = 3, .is_loading = true});
-    configure(PRIMITIVE("new"), obeyed[0]);
+    mu_lone_core_start(&lone, records[_i]);
+    configure("<primitive id='new' class='ocf' provider='x' type='y'><operations>"
+              "<op id='s' name='stop' interval='0'/></operations><instance_attributes id='i'>"
+              "<nvpair id='p' name='p' value='1'/></instance_attributes></primitive>",
+              "<constraints><rsc_location id='a' rsc='db' node='n1' score='-INFINITY'/>"
+              "<rsc_location id='b' rsc='new' node='n1' score='1' resource-discovery='exclusive'/>"
+              "</constraints>");
     state = &lone.core->state;
     dump = mu_state_dump_encode(state, 1, "v", &lone.arena);
     mu_state_init(state, state->arena, state->config_arena);
     ck_assert_int_eq(mu_state_dump_decode(dump, "v", state, &(uint32_t){0}), 0);
-    ck_assert_uint_eq(state->config->locations_count, 0);
+    ck_assert_uint_eq(state->config->locations_count, _i == 0);
+    ck_assert_uint_eq(state->config->resources[1].ops_count, _i == 0);
+    ck_assert_uint_eq(state->config->resources[1].params.count, 1);
     snapshot = snapshot_make();
     snapshot->coordinator = MU_CONFIG_NONE;
     ck_assert(mu_suspension_find_cause(&lone.arena, snapshot));
     ck_assert(mu_crash_loop_get_record(lone.core).is_loading);
     mu_lone_core_submit(&lone, (struct mu_request){.type = MU_REQUEST_CLEANUP});
     mu_lone_core_advance(&lone, 15);
-    ck_assert_uint_eq(state->config->locations_count, 1);
+    ck_assert_uint_eq(state->config->locations_count, 2);
+    ck_assert_uint_eq(state->config->resources[1].ops_count, 1);
     ck_assert_uint_eq(lone.starts_count, 1);
+}
+END_TEST
+
+START_TEST(test_a_failed_retry_omits_no_more)
+{
+    mu_lone_core_start(&lone, (struct mu_crash_record){.count = 3, .is_loading = true});
+    configure("", "");
+    ck_assert_uint_eq(mu_crash_loop_get_record(lone.core).count, 3);
+    mu_lone_core_advance(&lone, 13);
+    ck_assert_uint_eq(mu_crash_loop_get_record(lone.core).count, 2);
+    ck_assert_uint_eq(lone.starts_count, 0);
 }
 END_TEST
 
@@ -450,7 +471,8 @@ main(void)
     tcase_add_test(tests, test_validity_is_that_of_the_library);
     tcase_add_loop_test(tests, test_a_repeated_empty_group_is_obeyed, 0, MU_COUNT(obeyed));
     tcase_add_test(tests, test_an_invalid_pattern_is_rejected_even_if_complex);
-    tcase_add_test(tests, test_failures_while_loading_omit_the_constraints_until_a_retry);
+    tcase_add_loop_test(tests, test_failures_reduce_the_model_until_a_retry, 0, 3);
+    tcase_add_test(tests, test_a_failed_retry_omits_no_more);
     tcase_add_test(tests, test_unfinished_review);
     tcase_add_test(tests, test_review_of_a_new_agent_beside_an_older_member);
     tcase_add_loop_test(tests, test_a_stored_excess_suspends_planning_until_it_is_removed, 0,

@@ -570,7 +570,9 @@ mu_config_constraints_read(struct mu_config_reader *reader)
         if (!mu_config_reader_may_go_on(reader)) {
             return;
         }
-        constraint_read(reader, element, &lists);
+        if (!reader->is_partial || mu_doc_get(element, "resource-discovery")) {
+            constraint_read(reader, element, &lists);
+        }
     }
     config->locations = lists.locations.items;
     config->locations_count = (uint32_t)lists.locations.count;

@@ -113,7 +113,7 @@ devices_index(struct mu_arena *arena, struct mu_config *config)
 
 struct mode {
     enum mu_config_strictness strictness;
-    bool has_constraints;
+    bool is_partial;
 };
 
 static int
@@ -122,7 +122,7 @@ sections_read(struct mu_arena *arena, const struct mu_doc *doc, struct mode mode
 {
     struct mu_arena scratch;
     struct mu_config_reader reader = {
-        .arena = arena, .strictness = mode.strictness, .err = err};
+        .arena = arena, .strictness = mode.strictness, .is_partial = mode.is_partial, .err = err};
     const size_t used_before = arena->used;
     size_t room = arena->size_max - arena->used;
 
@@ -146,9 +146,7 @@ sections_read(struct mu_arena *arena, const struct mu_doc *doc, struct mode mode
         mu_config_nodes_read(&reader);
         mu_config_resources_read(&reader);
         mu_config_implied_add(&reader);
-        if (mode.has_constraints) {
-            mu_config_constraints_read(&reader);
-        }
+        mu_config_constraints_read(&reader);
         mu_config_levels_read(&reader);
         mu_config_alerts_read(&reader);
         (void)mu_config_reader_may_go_on(&reader);
@@ -174,14 +172,14 @@ mu_config_read(struct mu_arena *arena, const struct mu_doc *doc,
                enum mu_config_strictness strictness,
                const struct mu_config **ret_config, struct mu_errbuf *err)
 {
-    return sections_read(arena, doc, (struct mode){strictness, true}, ret_config, err);
+    return sections_read(arena, doc, (struct mode){strictness, false}, ret_config, err);
 }
 
 int
 mu_config_partial_read(struct mu_arena *arena, const struct mu_doc *doc,
                        const struct mu_config **ret_config, struct mu_errbuf *err)
 {
-    return sections_read(arena, doc, (struct mode){MU_CONFIG_LENIENT, false}, ret_config, err);
+    return sections_read(arena, doc, (struct mode){MU_CONFIG_LENIENT, true}, ret_config, err);
 }
 
 int

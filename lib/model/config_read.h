@@ -31,6 +31,7 @@ struct mu_config_reader {
     struct mu_arena *arena;   /* Of the configuration. */
     struct mu_arena *scratch; /* Gone after reading. */
     enum mu_config_strictness strictness;
+    bool is_partial; /* See config_partial.h. */
     struct mu_config *config;
     int result; /* 0, or the first fault. */
     struct mu_errbuf *err;

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "node/core_private.h"
+#include "replica/omission.h"
 #include "sched/suspension.h"
 
 enum {
@@ -10,6 +11,7 @@ enum {
     STABLE_MS = 2 * 60 * 1000, /* A daemon that plans for this long is in no crash loop. */
     RETRY_MS = 10 * 60 * 1000, /* The cause can be in the status, which changes by itself. */
     RETRY_MS_MIN = 15000,      /* systemd allows ten starts in a minute. */
+    WORKING_MS = 12000,        /* A member has an event between this and its first retry. */
     RESEND_MS = 2000,
 };
 
@@ -27,7 +29,28 @@ mu_crash_loop_get_suspension(const struct mu_core *core)
 struct mu_crash_record
 mu_crash_loop_get_record(const struct mu_core *core)
 {
-    return core->crash_loop.record;
+    struct mu_crash_record record = core->crash_loop.record;
+
+    /* This daemon works with what it omits, so after a failed retry the next must omit no more. */
+    if (record.count == CRASHES_MAX && mu_omission_affects_current(&core->state) &&
+        core->phase == MU_CORE_ACTIVE && core->now.ms - core->crash_loop.since.ms >= WORKING_MS) {
+        record.count--;
+    }
+    return record;
+}
+
+/* Each further failure omits more. A member can fail on the configuration too, for example in an
+ * alert or a health check. It first tries both kinds of suspension, which affect the cluster less.
+ */
+static unsigned
+omission_choose(const struct mu_event_boot *event)
+{
+    const uint32_t first = event->has_crashed_loading ? CRASHES_MAX - 1 : CRASHES_MAX + 2;
+
+    if (event->crashes_count <= first) {
+        return event->crashes_count == first ? MU_OMISSION_EARLIER : MU_OMISSION_NONE;
+    }
+    return MU_OMISSION_ALL | (event->crashes_count > CRASHES_MAX ? MU_OMISSION_DETAILS : 0);
 }
 
 void
@@ -35,12 +58,7 @@ mu_crash_loop_boot(struct mu_core *core, const struct mu_event_boot *event)
 {
     core->crash_loop = (struct mu_core_crash_loop){
         .record = {event->crashed_config, event->crashes_count, true}, .since = core->now};
-    if (event->has_crashed_loading && event->crashes_count >= CRASHES_MAX - 1) {
-        core->state.omission =
-            event->crashes_count >= CRASHES_MAX ? MU_OMISSION_ALL : MU_OMISSION_EARLIER;
-    } else if (event->crashes_count > CRASHES_MAX + 1) {
-        core->state.omission = MU_OMISSION_EARLIER;
-    }
+    core->state.omission = omission_choose(event);
     if (event->crashes_count >= CRASHES_MAX) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_PLAN,
                       "musterd has failed repeatedly, and starts without planning; see "
@@ -57,18 +75,19 @@ mu_crash_loop_request_retry(struct mu_core *core)
 /* Returns whether the model is whole. Earlier revisions can still hold the cause of the failures.
  */
 static bool
-constraints_restore(struct mu_core *core)
+model_restore(struct mu_core *core)
 {
     struct mu_state *state = &core->state;
+    const unsigned omission = MU_OMISSION_EARLIER | (state->omission & MU_OMISSION_DETAILS);
 
-    if (state->omission != MU_OMISSION_ALL) {
+    if (!mu_omission_affects_current(state)) {
         return true;
     }
     if (state->config) {
         struct mu_arena *arena = mu_arena_new_child(&core->scratch, state->config_arena->size_max);
         struct mu_state trial = *state;
 
-        trial.omission = MU_OMISSION_EARLIER;
+        trial.omission = omission;
         trial.config_arena = arena;
         if (mu_state_set_config(&trial, state->config_xml, NULL) < 0) {
             return false;
@@ -77,7 +96,7 @@ constraints_restore(struct mu_core *core)
         mu_arena_adopt(state->config_arena, arena);
         state->config = trial.config;
     }
-    state->omission = MU_OMISSION_EARLIER;
+    state->omission = omission;
     return true;
 }
 
@@ -93,7 +112,7 @@ record_update(struct mu_core *core)
     loop->record.config = config;
     /* A proposal that came with the state is read when it is committed. */
     loop->record.is_loading &=
-        core->state.omission == MU_OMISSION_ALL || core->state.proposal.is_present;
+        mu_omission_affects_current(&core->state) || core->state.proposal.is_present;
     if (loop->record.count < CRASHES_MAX) {
         loop->record.count = is_changed || age_ms >= STABLE_MS ? 0 : loop->record.count;
         return;
@@ -101,7 +120,7 @@ record_update(struct mu_core *core)
     loop->is_retry_requested |= is_changed;
     if (age_ms >= (loop->is_retry_requested ? RETRY_MS_MIN : RETRY_MS)) {
         /* One more failure suspends planning again. */
-        if (constraints_restore(core)) {
+        if (model_restore(core)) {
             loop->record = (struct mu_crash_record){.config = config, .count = CRASHES_MAX - 1};
         }
         *loop = (struct mu_core_crash_loop){.record = loop->record, .since = core->now};
@@ -120,7 +139,7 @@ mu_crash_loop_consider(struct mu_core *core)
         return;
     }
     record_update(core);
-    wanted.value = core->state.omission == MU_OMISSION_ALL
+    wanted.value = mu_omission_affects_current(&core->state)
                        ? MU_SUSPENSION_UNREAD
                        : mu_suspension_format(mu_crash_loop_get_suspension(core));
     if (!mu_text_equal_or_null(wanted.value, mu_state_get_attribute(self, wanted.name)) &&

@@ -6,7 +6,7 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "doc/doc.h"
-#include "model/config_partial.h"
+#include "replica/omission.h"
 #include "wire/delta.h"
 
 enum { SEARCHED_IDS_MAX = 16 };
@@ -23,7 +23,7 @@ mu_earlier_parse(struct mu_arena *arena, const struct mu_state *state, struct mu
         return NULL;
     }
     r = state->omission != MU_OMISSION_NONE
-            ? mu_config_partial_read(arena, doc, &config, &err)
+            ? mu_omission_read(arena, state, doc, &config, &err)
             : mu_config_read(arena, doc, MU_CONFIG_LENIENT, &config, &err);
     mu_doc_free(doc);
     return r < 0 ? NULL : config;

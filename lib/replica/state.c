@@ -7,9 +7,9 @@
 #include "base/panic.h"
 #include "base/rows.h"
 #include "doc/doc.h"
-#include "model/config_partial.h"
 #include "model/status_edit.h"
 #include "replica/feature.h"
+#include "replica/omission.h"
 #include "replica/remotes.h"
 
 enum {
@@ -125,8 +125,8 @@ mu_state_set_config(struct mu_state *state, struct mu_span xml,
     }
     mu_arena_reset(state->config_arena);
     state->config = NULL;
-    r = state->omission == MU_OMISSION_ALL
-            ? mu_config_partial_read(state->config_arena, doc, &config, err)
+    r = mu_omission_affects_current(state)
+            ? mu_omission_read(state->config_arena, state, doc, &config, err)
             : mu_config_read_old(state->config_arena, doc, &config, err);
     mu_doc_free(doc);
     if (r < 0) {
@@ -153,7 +153,7 @@ bool
 mu_state_find_part(const struct mu_state *state, struct mu_arena *arena,
                    struct mu_span xml, struct mu_config_part *ret_part)
 {
-    return state->config && state->omission != MU_OMISSION_ALL &&
+    return state->config && !mu_omission_affects_current(state) &&
            state->config_arena->used <= 2 * state->config_size + GROWTH_SIZE_MIN &&
            mu_config_part_find_changed(arena, state->config, state->config_xml, xml, ret_part);
 }

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "replica/omission.h"
 #include "base/array.h"
 #include "base/panic.h"
 #include "replica/apply.h"
@@ -61,7 +62,8 @@ mu_state_dump_decode(struct mu_span bytes, const char *version,
     encoded = mu_reader_span(&reader);
     if (reader.size > 0) {
         omission = mu_reader_u32(&reader);
-        reader.has_failed |= omission != MU_OMISSION_EARLIER && omission != MU_OMISSION_ALL;
+        reader.has_failed |= (omission & ~MU_OMISSION_DETAILS) != MU_OMISSION_EARLIER &&
+                             (omission & ~MU_OMISSION_DETAILS) != MU_OMISSION_ALL;
     }
     if (reader.has_failed || reader.size > 0) {
         return -EBADMSG;

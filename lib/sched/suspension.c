@@ -48,10 +48,10 @@ unread_report(struct mu_arena *arena, const struct mu_status *status)
                 .object = "cluster",
                 .message = mu_text_make(
                     arena,
-                    "musterd on %s has failed repeatedly while loading the configuration, and has omitted the constraints",
+                    "musterd on %s has failed repeatedly on the configuration, and has loaded only a part of it",
                     node->name),
                 .remedies.advice =
-                    "run \"muster rollback\", or delete the constraints that cause it; to try again without a change, run \"muster resource cleanup\""};
+                    "run \"muster rollback\", or delete the objects that cause it; to try again without a change, run \"muster resource cleanup\""};
 
             return mu_arena_copy(arena, &cause, sizeof(cause));
         }

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_REPLICA_OMISSION_H
+#define MU_REPLICA_OMISSION_H
+
+/* Omission: how a replica reads the revisions that 'state->omission' selects.
+ *
+ * Invariant: only the model is reduced. The text is stored and replicated whole. */
+
+#include "model/config_partial.h"
+#include "replica/state.h"
+
+/* A flag in 'state->omission': more than the constraints is omitted. */
+#define MU_OMISSION_DETAILS 4U
+
+static inline bool
+mu_omission_affects_current(const struct mu_state *state)
+{
+    return (state->omission & MU_OMISSION_ALL) != 0;
+}
+
+/* Can modify 'doc'. */
+MU_NODISCARD static inline int
+mu_omission_read(struct mu_arena *arena, const struct mu_state *state, struct mu_doc *doc,
+                 const struct mu_config **ret_config, struct mu_errbuf *err)
+{
+    if (state->omission & MU_OMISSION_DETAILS) {
+        mu_config_partial_strip(doc);
+    }
+    return mu_config_partial_read(arena, doc, ret_config, err);
+}
+
+#endif /* MU_REPLICA_OMISSION_H */
