@@ -59,26 +59,26 @@ mu_agent_unit_exists(const char *name)
 }
 
 static bool
-drop_in_exists(const char *folder, const char *unit, const char *name)
+drop_in_exists(const char *directory, const char *unit, const char *name)
 {
     char path[PATH_SIZE];
 
-    return mu_text_format(path, sizeof(path), "%s/%s.d/%s", folder, unit, name) &&
+    return mu_text_format(path, sizeof(path), "%s/%s.d/%s", directory, unit, name) &&
            access(path, F_OK) == 0;
 }
 
 bool
-mu_agent_unit_is_taken(const char *folder, const char *unit)
+mu_agent_unit_is_taken(const char *directory, const char *unit)
 {
-    return drop_in_exists(folder, unit, drop_in_name) || drop_in_exists(folder, unit, former_name);
+    return drop_in_exists(directory, unit, drop_in_name) || drop_in_exists(directory, unit, former_name);
 }
 
 static int
-drop_in_remove(const char *folder, const char *unit, const char *name)
+drop_in_remove(const char *directory, const char *unit, const char *name)
 {
     char path[PATH_SIZE];
 
-    if (!mu_text_format(path, sizeof(path), "%s/%s.d/%s", folder, unit, name)) {
+    if (!mu_text_format(path, sizeof(path), "%s/%s.d/%s", directory, unit, name)) {
         return -ENAMETOOLONG;
     }
     if (unlink(path) < 0) {
@@ -90,10 +90,10 @@ drop_in_remove(const char *folder, const char *unit, const char *name)
 }
 
 int
-mu_agent_unit_release(const char *folder, const char *unit)
+mu_agent_unit_release(const char *directory, const char *unit)
 {
-    int former = drop_in_remove(folder, unit, former_name);
-    int current = drop_in_remove(folder, unit, drop_in_name);
+    int former = drop_in_remove(directory, unit, former_name);
+    int current = drop_in_remove(directory, unit, drop_in_name);
 
     return current != 0 ? current : former;
 }
@@ -118,7 +118,7 @@ file_write(const char *path, const char *text)
 }
 
 int
-mu_agent_unit_take(const char *folder, const char *unit, bool follows_daemon)
+mu_agent_unit_take(const char *directory, const char *unit, bool follows_daemon)
 {
     const char *suffix = strrchr(unit, '.');
     bool is_service = suffix && strcmp(suffix, ".service") == 0;
@@ -127,7 +127,7 @@ mu_agent_unit_take(const char *folder, const char *unit, bool follows_daemon)
     char before[TEXT_SIZE];
     ssize_t got;
 
-    if (!mu_text_format(path, sizeof(path), "%s/%s.d", folder, unit)) {
+    if (!mu_text_format(path, sizeof(path), "%s/%s.d", directory, unit)) {
         return -ENAMETOOLONG;
     }
     if (mkdir(path, 0755) == 0) {
@@ -135,7 +135,7 @@ mu_agent_unit_take(const char *folder, const char *unit, bool follows_daemon)
     } else if (errno != EEXIST) {
         return -errno;
     }
-    if (!mu_text_format(path, sizeof(path), "%s/%s.d/%s", folder, unit,
+    if (!mu_text_format(path, sizeof(path), "%s/%s.d/%s", directory, unit,
                         drop_in_name)) {
         return -ENAMETOOLONG;
     }

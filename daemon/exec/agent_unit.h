@@ -36,15 +36,15 @@ bool mu_agent_unit_is_systemd_here(void);
  * it is an instance of, and systemd runs. */
 bool mu_agent_unit_exists(const char *name);
 
-/* Writes the drop-in of 'unit' below 'folder' unless it is there as it should
+/* Writes the drop-in of 'unit' below 'directory' unless it is there as it should
  * be. 1 when it was written, 0, or negative errno. A unit that is ordered after
  * this daemon keeps that order, because a cycle would break the shutdown. */
-MU_NODISCARD int mu_agent_unit_take(const char *folder, const char *unit, bool follows_daemon);
+MU_NODISCARD int mu_agent_unit_take(const char *directory, const char *unit, bool follows_daemon);
 
 /* Returns whether that drop-in exists. */
-bool mu_agent_unit_is_taken(const char *folder, const char *unit);
+bool mu_agent_unit_is_taken(const char *directory, const char *unit);
 
 /* Removes that drop-in. 1 when it was there, 0, or negative errno. */
-MU_NODISCARD int mu_agent_unit_release(const char *folder, const char *unit);
+MU_NODISCARD int mu_agent_unit_release(const char *directory, const char *unit);
 
 #endif /* MU_DAEMON_EXEC_AGENT_UNIT_H */
