@@ -34,6 +34,9 @@ FILES = {
     "etc/systemd/system/uplink.service": SLEEPS + "[Unit]\nBefore=network.target\n",
     "etc/systemd/system/pinned.service": SLEEPS + "[Unit]\nRefuseManualStop=yes\n",
     "etc/systemd/system/passive.service": SLEEPS + "[Unit]\nRefuseManualStart=yes\n",
+    "etc/systemd/system/owner.service": SLEEPS,
+    "etc/systemd/system/tied@.service": SLEEPS,
+    "etc/systemd/system/tied@.timer": "[Unit]\nPartOf=owner.service\n[Timer]\nOnActiveSec=1d\n",
     "etc/systemd/system/store.service": SLEEPS,
     "etc/systemd/system/spare.service": SLEEPS,
 }
@@ -172,8 +175,17 @@ class Protect(unittest.TestCase):
                              ("uplink", "sets up the network"), ("ifup@eth9", "every node needs")):
             with self.subTest(unit):
                 self.refused(f"muster protect --stateless {unit} </dev/null", reason)
-        self.refused(f"{PROTECT} pinned", "RefuseManualStop=yes")
-        self.refused(f"{PROTECT} passive", "RefuseManualStart=yes")
+        self.assertIn("RefuseManualStop=yes", self.one.run(f"{PROTECT} pinned --dry-run 2>&1"))
+        self.assertIn("RefuseManualStart=yes", self.one.run(f"{PROTECT} passive --dry-run 2>&1"))
+
+    def test_5_a_unit_that_is_only_tied_causes_no_refusal(self):
+        self.two.run("systemctl mask tied@masked.timer; systemctl start tied@away.timer")
+        self.one.run("systemctl start owner tied@masked.timer tied@fit.timer")
+        preview = self.one.run(f"{PROTECT} owner --dry-run 2>&1")
+        self.assertIn("owner-tied-fit.timer", preview)
+        for name, reason in ("masked", "is masked"), ("away", "the rest of the service"):
+            self.assertIn(f'omitting the related unit "tied@{name}.timer"', preview)
+            self.refused(f"{PROTECT} owner tied@{name}.timer", reason)
 
     def test_6_the_user_chooses_the_data(self):
         self.one.run("muster --force configure property fencing-enabled=false")

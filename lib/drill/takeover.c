@@ -168,7 +168,7 @@ unit_control_review(struct mu_takeover *takeover, const struct mu_takeover_unit 
     for (size_t i = 0; i < MU_COUNT(settings); i++) {
         if (mu_drill_field_equals(facts, settings[i].name, "yes")) {
             mu_takeover_add_finding(
-                takeover, unit->is_new ? MU_TAKEOVER_FORCIBLE : MU_TAKEOVER_WARNING, "unit",
+                takeover, MU_TAKEOVER_WARNING, "unit",
                 "unit \"%s\" has %s=yes, so %s; set it to \"no\" with \"systemctl edit %s\" on every node",
                 unit->name, settings[i].name, settings[i].value, unit->name);
         }

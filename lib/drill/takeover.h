@@ -43,6 +43,7 @@ struct mu_takeover_unit {
     bool is_new;       /* The cluster does not manage it yet. */
     bool was_enabled;  /* It started at boot before the takeover. */
     bool is_requested; /* The command names it, or a unit to which it belongs. */
+    bool is_optional;  /* The command does not name it, and it starts none of the units. */
 };
 
 enum mu_takeover_level {
@@ -116,6 +117,11 @@ bool mu_takeover_needs_address(const struct mu_takeover *takeover);
 bool mu_takeover_check_needs_address(const char *check, const char *address);
 
 /* takeover_units.c */
+
+/* Returns whether a unit stays in the list. An optional one never causes a refusal: it is omitted
+ * with a warning. 'is_claimed': another resource has the unit or its ID. */
+bool mu_takeover_admit_unit(struct mu_takeover *takeover, const struct mu_takeover_unit *unit,
+                            bool is_claimed);
 
 /* In these, 'node' may be null. */
 const json_t *mu_takeover_get_facts(const struct mu_takeover_unit *unit,

@@ -123,15 +123,97 @@ is_job(const struct mu_takeover *takeover, const struct mu_takeover_unit *unit)
                       (is_oneshot || (!is_enabled && !has_suffix(trigger->name, ".socket"))));
 }
 
+static bool
+is_only_tied(const struct mu_takeover *takeover, const char *name)
+{
+    return mu_takeover_is_trigger(name) &&
+           !MU_ANY(unit, takeover->units.items, takeover->units.count,
+                   has_value(takeover, unit, "TriggeredBy", name));
+}
+
 void
 mu_takeover_prune_units(struct mu_takeover *takeover, size_t named_count)
 {
     struct mu_takeover_unit *units = takeover->units.items;
 
+    for (size_t i = named_count; i < takeover->units.count; i++) {
+        units[i].is_optional = is_only_tied(takeover, units[i].name);
+    }
     MU_KEEP_IF(unit, units, takeover->units.count,
                unit < units + named_count || is_used(takeover, unit));
     MU_KEEP_IF(unit, units, takeover->units.count, !is_job(takeover, unit));
     takeover->is_unit_new = MU_ANY(unit, units, takeover->units.count, unit->is_new);
+}
+
+static bool
+has_foreign_starter(const struct mu_takeover *takeover, const json_t *facts)
+{
+    char *starters = mu_arena_strdup(takeover->arena, mu_drill_get_text(facts, "starter"));
+
+    for (const char *name; (name = strsep(&starters, " ")) && *name;) {
+        if (!mu_takeover_find_unit(takeover, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns why an optional unit cannot follow the service on 'node', or null. */
+static const char *
+obstacle_find(const struct mu_takeover *takeover, const struct mu_takeover_unit *unit,
+              const struct mu_takeover_node *node)
+{
+    const struct mu_takeover_unit *service = mu_takeover_find_checked_unit(takeover);
+    const json_t *facts = mu_takeover_get_facts(unit, node);
+    const bool may_hold = node == takeover->holder || mu_takeover_has_address(node) ||
+                          mu_takeover_is_running(service, node);
+
+    if (!mu_drill_field_equals(mu_takeover_get_facts(service, node), "LoadState", "loaded")) {
+        return NULL;
+    }
+    if (!mu_drill_field_equals(facts, "LoadState", "loaded") ||
+        mu_drill_field_equals(facts, "Transient", "yes")) {
+        return "has no usable unit file";
+    }
+    if (mu_drill_field_equals(facts, "RefuseManualStart", "yes") ||
+        mu_drill_field_equals(facts, "RefuseManualStop", "yes")) {
+        return "refuses a manual start or stop";
+    }
+    if ((node->is_remote || !mu_field_is_true(facts, "can_be_exclusive")) &&
+        has_foreign_starter(takeover, facts)) {
+        return "is started by another unit";
+    }
+    if (may_hold && !mu_takeover_is_running(unit, node) &&
+        has_value(takeover, unit, "ActiveState", "active")) {
+        return "runs elsewhere, but not";
+    }
+    return NULL;
+}
+
+bool
+mu_takeover_admit_unit(struct mu_takeover *takeover, const struct mu_takeover_unit *unit,
+                       bool is_claimed)
+{
+    const char *cause = is_claimed ? "conflicts with another resource" : NULL;
+
+    if (!unit->is_optional) {
+        return true;
+    }
+    for (size_t i = 0; !cause && i < takeover->nodes.count; i++) {
+        const struct mu_takeover_node *node = &takeover->nodes.items[i];
+        const char *obstacle = obstacle_find(takeover, unit, node);
+
+        if (obstacle) {
+            cause = mu_text_make(takeover->arena, "%s on node \"%s\"", obstacle, node->name);
+        }
+    }
+    if (cause) {
+        mu_takeover_add_finding(
+            takeover, MU_TAKEOVER_WARNING, "unit",
+            "omitting the related unit \"%s\", which %s; to add it, correct that and specify it too",
+            unit->name, cause);
+    }
+    return !cause;
 }
 
 static bool

@@ -267,12 +267,21 @@ manager_find(const struct mu_protect *protect, const char *unit)
                    one->kind == MU_RESOURCE_PRIMITIVE && manages_unit(protect, one, unit));
 }
 
+static bool
+is_claimed(const struct mu_protect *protect, const char *unit)
+{
+    return manager_find(protect, unit) ||
+           mu_protect_find_object(protect->edit->doc, unit_id_make(protect, unit));
+}
+
 int
 mu_protect_name_units(struct mu_protect *protect)
 {
-    const struct mu_takeover *takeover = &protect->takeover;
-    const struct mu_takeover_unit *units = takeover->units.items;
+    struct mu_takeover *takeover = &protect->takeover;
+    struct mu_takeover_unit *units = takeover->units.items;
 
+    MU_KEEP_IF(unit, units, takeover->units.count,
+               mu_takeover_admit_unit(takeover, unit, is_claimed(protect, unit->name)));
     if (takeover->is_unit_new && !units[0].is_new &&
         !MU_ANY(unit, units, takeover->units.count, !unit->is_new && unit->is_requested)) {
         return mu_tool_fail(
