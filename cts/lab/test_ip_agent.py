@@ -110,6 +110,40 @@ class Address(LabTest):
             self.call("stop", ip)
             self.call("monitor", ip, 7, **permit)
 
+    def watch_gateway(self, subnet, rp_filter):
+        """Returns a function that gives the source of the next request for a new IPv4 router."""
+        self.lab.shell("client", f"ip address add {subnet}.1/24 dev svc; cd /proc/sys/net/ipv4/conf;"
+                                 f" echo 0 >all/rp_filter; echo {rp_filter} >svc/rp_filter")
+        self.addCleanup(self.lab.shell, "client", "echo 0 >/proc/sys/net/ipv4/conf/svc/rp_filter")
+        listener = self.network.open_socket(socket.AF_PACKET, socket.SOCK_DGRAM)
+        self.addCleanup(listener.close)
+        listener.bind(("svc", ETH_P_ARP))
+        listener.settimeout(60)
+        self.good("configure", "primitive", "far", "ocf:muster:ip", "params", f"ip={subnet}.10",
+                  "nic=svc", "cidr_netmask=24", f"gateway={subnet}.1", "meta", "target-role=Stopped")
+        self.addCleanup(self.good, "configure", "delete", "--force", "far")
+
+        def read_source():
+            while True:
+                packet = listener.recv(64)
+                if (packet[24:28] == socket.inet_aton(f"{subnet}.1")
+                        and packet[8:14].hex(":") == self.network.macs["node2"]):
+                    return socket.inet_ntoa(packet[14:18])
+        return read_source
+
+    def test_a_restarting_ipv4_gateway_gets_no_probe(self):
+        read_source = self.watch_gateway("198.51.100", 0)
+        sources = [read_source() for _ in range(2)]
+        self.lab.shell("client", "ip address del 198.51.100.1/24 dev svc")
+        sources += [read_source() for _ in range(4)]
+        self.assertNotIn("0.0.0.0", sources)
+
+    def test_a_strict_ipv4_gateway_gets_probes_while_it_answers(self):
+        read_source = self.watch_gateway("203.0.113", 1)
+        self.assertEqual([read_source() == "0.0.0.0" for _ in range(6)], [False] + 5 * [True])
+        self.lab.shell("client", "ip address del 203.0.113.1/24 dev svc")
+        self.assertTrue(any(read_source() != "0.0.0.0" for _ in range(120)))
+
     def test_announcements_repeat_until_the_stop(self):
         ip = "192.0.2.101"
         with self.network.open_socket(socket.AF_PACKET, socket.SOCK_DGRAM) as listener:

@@ -346,8 +346,12 @@ gateway_inspect(struct step *step, const struct mu_netlink_state *state)
         return;
     }
     for (int i = 0; i < PROBES_COUNT && !has_answered; i++) {
+        const struct mu_ip *source = mu_netlink_find_source(state, link->index, gateway);
+        const struct mu_ip link_local = mu_neighbor_make_link_local(&neighbor);
+
+        /* A request without a source can disturb a router, so it is the last attempt. */
         has_answered = answer_await(&neighbor, state,
-                                    mu_netlink_find_source(state, link->index, gateway), mac);
+                                    source || i == PROBES_COUNT - 1 ? source : &link_local, mac);
     }
     mu_neighbor_close(&neighbor);
     if (!has_answered) {

@@ -50,6 +50,8 @@ filter_attach(const struct mu_neighbor *neighbor, uint32_t tail)
 {
     struct sock_filter arp[] = {
         BPF_STMT(BPF_LD | BPF_ABS, offsetof(struct ether_arp, arp_spa)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ, 0, 0, 1),
+        BPF_STMT(BPF_LD | BPF_ABS, offsetof(struct ether_arp, arp_tpa)),
         BPF_JUMP(BPF_JMP | BPF_JEQ, tail, 0, 1),
         BPF_STMT(BPF_RET, sizeof(struct ether_arp)),
         BPF_STMT(BPF_RET, 0),
@@ -198,14 +200,24 @@ mu_neighbor_probe(const struct mu_neighbor *neighbor)
     return request_send(neighbor, NULL, NULL);
 }
 
+/* No host selects an address in 169.254.255.0/24 (RFC 3927, 2.1). For IPv6, see RFC 2464, 5. */
+struct mu_ip
+mu_neighbor_make_link_local(const struct mu_neighbor *neighbor)
+{
+    const uint8_t *mac = neighbor->mac;
+
+    if (is_ipv4(neighbor)) {
+        return (struct mu_ip){MU_IP_V4_SIZE, {169, 254, 255, (uint8_t)(1 + mac[5] % 254)}};
+    }
+    return (struct mu_ip){MU_IP_V6_SIZE,
+                          {0xfe, 0x80, [8] = (uint8_t)(mac[0] ^ 2U), mac[1], mac[2], 0xff, 0xfe,
+                           mac[3], mac[4], mac[5]}};
+}
+
 int
 mu_neighbor_request(const struct mu_neighbor *neighbor, const struct mu_ip *source)
 {
-    const uint8_t *mac = neighbor->mac;
-    /* RFC 2464, 5. The answer comes to our MAC address, so the kernel need not have the address. */
-    const struct mu_ip link_local = {MU_IP_V6_SIZE,
-                                     {0xfe, 0x80, [8] = (uint8_t)(mac[0] ^ 2U), mac[1], mac[2],
-                                      0xff, 0xfe, mac[3], mac[4], mac[5]}};
+    const struct mu_ip link_local = mu_neighbor_make_link_local(neighbor);
 
     return request_send(neighbor, source || is_ipv4(neighbor) ? source : &link_local, NULL);
 }
@@ -224,8 +236,25 @@ mu_neighbor_announce(const struct mu_neighbor *neighbor, bool is_router)
                              : discovery_send(neighbor, &packet, &neighbor->ip, NULL);
 }
 
-bool
-mu_neighbor_receive(const struct mu_neighbor *neighbor, uint8_t *ret_mac)
+static enum mu_neighbor_packet
+arp_classify(const struct mu_neighbor *neighbor, const struct ether_arp *arp)
+{
+    static const uint8_t unspecified[MU_IP_V4_SIZE] = {0};
+    const struct mu_ip link_local = mu_neighbor_make_link_local(neighbor);
+
+    if (memcmp(arp->arp_spa, unspecified, MU_IP_V4_SIZE) == 0) {
+        return MU_NEIGHBOR_PROBE;
+    }
+    if (memcmp(arp->arp_tpa, unspecified, MU_IP_V4_SIZE) == 0) {
+        return MU_NEIGHBOR_PROBE_ANSWER;
+    }
+    return memcmp(arp->arp_tpa, link_local.bytes, MU_IP_V4_SIZE) == 0
+               ? MU_NEIGHBOR_LINK_LOCAL_ANSWER
+               : MU_NEIGHBOR_CLAIM;
+}
+
+enum mu_neighbor_packet
+mu_neighbor_read(const struct mu_neighbor *neighbor, uint8_t *ret_mac)
 {
     for (int i = 0; i < RECEIVE_MAX; i++) {
         union {
@@ -235,20 +264,34 @@ mu_neighbor_receive(const struct mu_neighbor *neighbor, uint8_t *ret_mac)
         struct sockaddr_ll from = {0};
         socklen_t size = sizeof(from);
         const uint8_t *mac = is_ipv4(neighbor) ? packet.arp.arp_sha : from.sll_addr;
-        const uint8_t *ip = is_ipv4(neighbor) ? packet.arp.arp_spa : packet.discovery.target;
 
         if (recvfrom(neighbor->fd, &packet, sizeof(packet), 0, (struct sockaddr *)&from, &size) <
             0) {
-            return false;
+            break;
         }
-        /* Packets of the VLANs on this interface arrive here too. */
+        /* Packets of the VLANs on this interface arrive here too. The filter has compared four
+         * bytes of the address. */
         if (from.sll_ifindex == (int)neighbor->link && from.sll_pkttype != PACKET_OTHERHOST &&
-            memcmp(ip, neighbor->ip.bytes, neighbor->ip.size) == 0 &&
+            (is_ipv4(neighbor) ||
+             memcmp(packet.discovery.target, neighbor->ip.bytes, MU_IP_V6_SIZE) == 0) &&
             memcmp(mac, neighbor->mac, ETH_ALEN) != 0) {
             if (ret_mac) {
                 memcpy(ret_mac, mac, ETH_ALEN);
             }
-            return true;
+            return is_ipv4(neighbor) ? arp_classify(neighbor, &packet.arp) : MU_NEIGHBOR_CLAIM;
+        }
+    }
+    return MU_NEIGHBOR_NONE;
+}
+
+bool
+mu_neighbor_receive(const struct mu_neighbor *neighbor, uint8_t *ret_mac)
+{
+    for (int i = 0; i < RECEIVE_MAX; i++) {
+        const enum mu_neighbor_packet packet = mu_neighbor_read(neighbor, ret_mac);
+
+        if (packet != MU_NEIGHBOR_PROBE) {
+            return packet != MU_NEIGHBOR_NONE;
         }
     }
     return false;

@@ -27,6 +27,10 @@ void mu_neighbor_close(struct mu_neighbor *neighbor);
  * it up (RFC 4862, 5.4.3), so a probe is not for periodic checks (RFC 5227, 2.1). */
 int mu_neighbor_probe(const struct mu_neighbor *neighbor);
 
+/* Returns a source address for a node that has none. The kernel need not have it, because the
+ * answer comes to our MAC address. Some IPv4 hosts ignore a source outside their subnet. */
+struct mu_ip mu_neighbor_make_link_local(const struct mu_neighbor *neighbor);
+
 /* Sends one ordinary request. If 'source' is null, IPv6 uses a link-local address, and IPv4 can
  * only send a probe. */
 int mu_neighbor_request(const struct mu_neighbor *neighbor, const struct mu_ip *source);
@@ -34,6 +38,17 @@ int mu_neighbor_request(const struct mu_neighbor *neighbor, const struct mu_ip *
 /* Sends one gratuitous ARP request or unsolicited neighbor advertisement. IPv6 hosts delete their
  * routes through the address unless 'is_router' is set. */
 int mu_neighbor_announce(const struct mu_neighbor *neighbor, bool is_router);
+
+enum mu_neighbor_packet {
+    MU_NEIGHBOR_NONE,
+    MU_NEIGHBOR_PROBE,             /* Another interface probes the IPv4 address. */
+    MU_NEIGHBOR_PROBE_ANSWER,      /* Its holder answers an IPv4 probe. */
+    MU_NEIGHBOR_LINK_LOCAL_ANSWER, /* Its holder answers our link-local IPv4 address. */
+    MU_NEIGHBOR_CLAIM,             /* Any other packet of its holder. */
+};
+
+/* Reads the next packet about the address. 'ret_mac' is as for mu_neighbor_receive(). */
+enum mu_neighbor_packet mu_neighbor_read(const struct mu_neighbor *neighbor, uint8_t *ret_mac);
 
 /* Reads the next packet in which another interface claims the address. Returns false if none is
  * pending. 'ret_mac' is optional, and has MU_NETLINK_MAC_SIZE bytes. */
