@@ -55,6 +55,7 @@
  *   loops                  shows the crash loops that are on record
  *   untested               shows the nodes that are untested since a failure
  *   elapse SECONDS [TEXT]  shows what happens, or only the lines that contain the text
+ *   messages SECONDS       waits, and shows how many messages were applied meanwhile
  *   settle [SECONDS]       waits, without showing, until nothing is to be done
  *   show                   shows what runs where, in truth
  *   held                   shows what is planned and would not be safe, and why
@@ -818,6 +819,33 @@ act(struct script *script, char **words, unsigned count)
 }
 
 static void
+time_advance(struct script *script, const char *seconds)
+{
+    mu_sim_run_until(script->sim, script->sim->world.now_us + seconds_of(script, seconds));
+}
+
+static void
+show_messages(struct script *script, const char *seconds)
+{
+    const struct mu_state *state = state_of_any(script->sim);
+    uint64_t before;
+
+    mu_assert(state);
+    before = state->position;
+    time_advance(script, seconds);
+    state = state_of_any(script->sim);
+    mu_assert(state);
+    fprintf(script->out, "  %" PRIu64 "\n", state->position - before);
+}
+
+static void
+show_changed(struct script *script)
+{
+    fprintf(script->out, "  %s\n", script->sim->nodes[1].has_changed ? "yes" : "no");
+    script->sim->nodes[1].has_changed = false;
+}
+
+static void
 play_line(struct script *script, char *line)
 {
     char *words[WORDS_MAX];
@@ -839,9 +867,10 @@ play_line(struct script *script, char *line)
         refuse(script, "begin with 'nodes N'");
     }
     if (is_command(words, count, "elapse", 2)) {
-        mu_sim_run_until(script->sim, script->sim->world.now_us +
-                                          seconds_of(script, words[1]));
+        time_advance(script, words[1]);
         show_story(script, count > 2 ? words[2] : "");
+    } else if (is_command(words, count, "messages", 2)) {
+        show_messages(script, words[1]);
     } else if (is_command(words, count, "settle", 1)) {
         settle(script, count > 1 ? seconds_of(script, words[1])
                                  : (int64_t)SETTLE_S * 1000000);
@@ -880,8 +909,7 @@ play_line(struct script *script, char *line)
     } else if (is_command(words, count, "record", 1)) {
         show_record(script);
     } else if (is_command(words, count, "changed", 1)) {
-        fprintf(script->out, "  %s\n", script->sim->nodes[1].has_changed ? "yes" : "no");
-        script->sim->nodes[1].has_changed = false;
+        show_changed(script);
     } else if (is_command(words, count, "machines", 1)) {
         mu_script_remote_show(script->sim, state_of_any(script->sim), script->out);
     } else if (!act(script, words, count)) {

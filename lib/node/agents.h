@@ -56,6 +56,7 @@ struct mu_core_recurring {
     struct mu_instant reported;    /* When a change was last sent. */
     int64_t reported_call_id;      /* Of the history entry that this change replaces. */
     bool is_expedited;             /* It runs again as soon as it has finished. */
+    bool lacked_lease;             /* Its last run, for an address, had no fresh lease. */
     struct mu_instant rests_until; /* A plan is about to cancel it; or 0. */
     bool is_to_choose;             /* It has not run since a demotion; see no_primary.c. */
 };

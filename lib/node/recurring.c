@@ -128,6 +128,14 @@ mu_recurring_handle_result(struct mu_core *core, struct mu_agents *agents,
     if (core->phase == MU_CORE_OFFLINE && !agents->link && is_ok && event->rc == MU_RC_DEGRADED) {
         duplicate_address_release(core, exec->op.resource);
     }
+    /* The monitor was not permitted to restore the address, so it runs again with a lease. */
+    if (recurring->lacked_lease && is_ok && event->rc == MU_RC_NOT_RUNNING && row &&
+        row->rc != MU_RC_NOT_RUNNING) {
+        recurring->is_expedited = true;
+        recurring->due = core->now;
+        mu_links_wake(core, agents->link);
+        return;
+    }
     if (!row ||
         !is_result_relevant(core, mu_agents_find_pending(core, agents, exec->op.resource), event)) {
         return;
@@ -324,6 +332,7 @@ recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_rec
     uint32_t planned_count = 0;
     struct mu_core_exec *exec;
     struct mu_link_do run;
+    bool needs_lease;
     bool is_address;
     bool is_cached;
 
@@ -343,13 +352,16 @@ recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_rec
         return; /* With fewer meta attributes, its agent might find a fault where none is. */
     }
     is_address = mu_address_link_classify(core->state.config, primitive) == MU_ADDRESS_FOLLOWING;
-    if (is_address && core->phase != MU_CORE_OFFLINE && !mu_execution_may_begin(core)) {
+    needs_lease = is_address && core->phase != MU_CORE_OFFLINE;
+    /* On an idle node, a fresh lease costs a multicast, so a routine monitor runs without one. */
+    if (needs_lease && recurring->is_expedited && !mu_execution_may_begin(core)) {
         /* A network restart also interrupts Corosync, and the monitor could only fail now. */
         recurring->due = mu_instant_after(core->now, EXPEDITED_RETRY_MS);
         return;
     }
     exec = mu_agents_add_exec(core, agents, MU_CORE_EXEC_RECURRING, op);
     recurring->exec_id = exec->exec_id;
+    recurring->lacked_lease = needs_lease && !mu_execution_is_lease_fresh(core);
     recurring->is_expedited = false;
     recurring->is_to_choose = false;
     run = mu_agents_prepare_request(core, agents, exec, primitive);
