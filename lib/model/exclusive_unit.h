@@ -8,10 +8,6 @@
 
 #include "model/config.h"
 
-/* With the ID of a resource, the constraint of "muster protect --nodes". Its rule tests only names.
- */
-#define MU_NODE_LIMIT_SUFFIX "-only-nodes"
-
 enum mu_unit_permission {
     MU_UNIT_UNPROBED,  /* Nothing is known yet, so the previous permission stands. */
     MU_UNIT_UNMANAGED, /* The administrator decides where it runs. */

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "node/unit_permits.h"
 
+#include "model/discovery.h"
 #include "model/lookup.h"
-#include "model/rule.h"
 #include "replica/safety.h"
 
 bool
@@ -33,36 +33,13 @@ mu_unit_permits_refresh(struct mu_unit_permits_source *source, const struct mu_s
     return is_changed;
 }
 
-static const char *
-name_lookup(const void *node_name, const char *attribute)
-{
-    return mu_text_equal(attribute, "#uname") ? node_name : NULL;
-}
-
-/* A node that "muster protect --nodes" has dropped still has the result of its probe. */
-static bool
-is_excluded(const struct mu_state *state, const struct mu_state_node *node, uint32_t primitive)
-{
-    const struct mu_config *config = state->config;
-    const uint32_t group = config->resources[primitive].parent;
-    const struct mu_rule_input input = {
-        .now_ms = state->wall_ms, .node_lookup = name_lookup, .node_context = node->name};
-    char id[MU_NAME_SIZE_MAX];
-
-    return group != MU_CONFIG_NONE &&
-           mu_text_format(id, sizeof(id), "%s" MU_NODE_LIMIT_SUFFIX, config->resources[group].id) &&
-           MU_ANY(one, config->locations, config->locations_count,
-                  one->resource == group && one->discovery == MU_DISCOVERY_NEVER &&
-                      one->rules_count == 1 && mu_text_equal(one->id, id) &&
-                      mu_rule_is_true(one->rules->rule, &input, NULL));
-}
-
 static bool
 is_probed_on(const struct mu_state *state, const struct mu_state_node *node, uint32_t primitive)
 {
     const char *id = state->config->resources[primitive].id;
 
-    if (is_excluded(state, node, primitive)) {
+    /* A node that was excluded later still has the result of its probe. */
+    if (mu_discovery_excludes_node(state->config, primitive, node->name, state->wall_ms)) {
         return mu_safety_hold(state, node, id) == MU_HOLD_YES;
     }
     return mu_safety_hold(state, node, id) != MU_HOLD_UNKNOWN ||

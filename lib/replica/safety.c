@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "base/value.h"
 #include "model/config_bundle.h"
+#include "model/discovery.h"
 #include "model/lookup.h"
 #include "model/params.h"
 #include "model/stateless.h"
@@ -305,64 +306,6 @@ is_probe_required(const struct mu_state *state, uint32_t primitive,
 }
 
 static bool
-is_within(const struct mu_config *config, uint32_t resource, uint32_t other)
-{
-    while (resource != MU_CONFIG_NONE && resource != other) {
-        resource = config->resources[resource].parent;
-    }
-    return resource != MU_CONFIG_NONE;
-}
-
-static bool
-is_about(const struct mu_config *config,
-         const struct mu_config_location *location, uint32_t primitive)
-{
-    if (location->resource != MU_CONFIG_NONE &&
-        is_within(config, primitive, location->resource)) {
-        return true;
-    }
-    for (uint32_t i = 0; i < location->matches_count; i++) {
-        if (is_within(config, primitive, location->matches[i].resource)) {
-            return true;
-        }
-    }
-    for (uint32_t i = 0; i < location->sets_count; i++) {
-        for (uint32_t k = 0; k < location->sets[i].resources_count; k++) {
-            if (is_within(config, primitive,
-                          location->sets[i].resources[k])) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
-/* Tells whether constraints keep probes and the resource off 'node', whatever their rules yield. */
-static bool
-is_discovery_disabled(const struct mu_config *config, uint32_t primitive, const char *node)
-{
-    bool is_disabled = false;
-
-    for (uint32_t i = 0; i < config->locations_count; i++) {
-        const struct mu_config_location *location = &config->locations[i];
-        const bool is_exclusive = location->discovery == MU_DISCOVERY_EXCLUSIVE;
-        const bool is_named = mu_text_equal_or_null(location->node, node);
-
-        if (location->discovery == MU_DISCOVERY_ALWAYS || !is_about(config, location, primitive)) {
-            continue;
-        }
-        if (is_exclusive && (is_named || !location->node)) {
-            return false;
-        }
-        /* The scheduler can ignore a constraint for a role or for an unknown node. */
-        is_disabled |= location->role == MU_ROLE_UNKNOWN && location->sets_count == 0 &&
-                       ((is_named && location->score <= -MU_SCORE_INFINITY) ||
-                        (is_exclusive && mu_config_find_node(config, location->node)));
-    }
-    return is_disabled;
-}
-
-static bool
 is_probed_on(const struct mu_state *state, const struct mu_state_node *node,
              const struct subject *subject)
 {
@@ -371,7 +314,7 @@ is_probed_on(const struct mu_state *state, const struct mu_state_node *node,
         subject->is_probed_in_part &&
         (((node->state == MU_NODE_STATE_PENDING || node->state == MU_NODE_STATE_LOST_GRACE) &&
           (node->is_unheard ||
-           !is_discovery_disabled(state->config, subject->primitive, node->name))) ||
+           !mu_discovery_is_disabled(state->config, subject->primitive, node->name))) ||
          MU_ANY(id, subject->probes, subject->probes_count, *id == node->id));
 
     return (subject->is_probed_everywhere || is_awaited) &&
@@ -546,9 +489,7 @@ mu_safety_is_probed_everywhere(const struct mu_config *config, uint32_t primitiv
     if (!config->options.enable_startup_probes) {
         return false;
     }
-    return !MU_ANY(location, config->locations, config->locations_count,
-                   location->discovery != MU_DISCOVERY_ALWAYS &&
-                       is_about(config, location, primitive));
+    return !mu_discovery_is_limited(config, primitive);
 }
 
 /* Whether 'node' may run the primitive, or an instance of it, without a word of

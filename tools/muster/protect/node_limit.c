@@ -4,7 +4,6 @@
 
 #include "base/array.h"
 #include "doc/doc_query.h"
-#include "model/exclusive_unit.h"
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
@@ -14,8 +13,8 @@
 static const struct mu_doc_element *
 limit_find(const struct mu_protect *protect, const struct mu_doc *cib, const char *id)
 {
-    const struct mu_doc_element *limit = mu_protect_find_object(
-        cib, mu_text_make(&protect->tool->arena, "%s" MU_NODE_LIMIT_SUFFIX, id));
+    const struct mu_doc_element *limit =
+        mu_protect_find_object(cib, mu_text_make(&protect->tool->arena, "%s-only-nodes", id));
 
     return limit && mu_doc_attribute_equals(limit, "resource-discovery", "never") ? limit : NULL;
 }
@@ -113,9 +112,9 @@ mu_protect_write_limit(struct mu_cib_edit *edit, const struct mu_protect *protec
         mu_text_buffer_add(&rule, "%s #uname ne \"%s\"", rule.length > 0 ? " and" : "",
                            json_string_value(name));
     }
-    return protect->nodes ? mu_protect_apply_crm(edit,
-                                                 "location %s" MU_NODE_LIMIT_SUFFIX
-                                                 " %s resource-discovery=never rule -inf:%s",
-                                                 id, id, rule.data)
-                          : MU_TOOL_OK;
+    return protect->nodes
+               ? mu_protect_apply_crm(
+                     edit, "location %s-only-nodes %s resource-discovery=never rule -inf:%s", id,
+                     id, rule.data)
+               : MU_TOOL_OK;
 }

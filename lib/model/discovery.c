@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "model/discovery.h"
+
+#include "base/array.h"
+#include "base/limits.h"
+#include "model/rule.h"
+
+static bool
+is_within(const struct mu_config *config, uint32_t resource, uint32_t other)
+{
+    while (resource != MU_CONFIG_NONE && resource != other) {
+        resource = config->resources[resource].parent;
+    }
+    return resource != MU_CONFIG_NONE;
+}
+
+static bool
+is_about(const struct mu_config *config, const struct mu_config_location *location,
+         uint32_t primitive)
+{
+    if (location->resource != MU_CONFIG_NONE && is_within(config, primitive, location->resource)) {
+        return true;
+    }
+    for (uint32_t i = 0; i < location->matches_count; i++) {
+        if (is_within(config, primitive, location->matches[i].resource)) {
+            return true;
+        }
+    }
+    for (uint32_t i = 0; i < location->sets_count; i++) {
+        for (uint32_t k = 0; k < location->sets[i].resources_count; k++) {
+            if (is_within(config, primitive, location->sets[i].resources[k])) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+bool
+mu_discovery_is_disabled(const struct mu_config *config, uint32_t primitive, const char *node)
+{
+    bool is_disabled = false;
+
+    for (uint32_t i = 0; i < config->locations_count; i++) {
+        const struct mu_config_location *location = &config->locations[i];
+        const bool is_exclusive = location->discovery == MU_DISCOVERY_EXCLUSIVE;
+        const bool is_named = mu_text_equal_or_null(location->node, node);
+
+        if (location->discovery == MU_DISCOVERY_ALWAYS || !is_about(config, location, primitive)) {
+            continue;
+        }
+        if (is_exclusive && (is_named || !location->node)) {
+            return false;
+        }
+        /* The scheduler can ignore a constraint for a role or for an unknown node. */
+        is_disabled |= location->role == MU_ROLE_UNKNOWN && location->sets_count == 0 &&
+                       ((is_named && location->score <= -MU_SCORE_INFINITY) ||
+                        (is_exclusive && mu_config_find_node(config, location->node)));
+    }
+    return is_disabled;
+}
+
+bool
+mu_discovery_is_limited(const struct mu_config *config, uint32_t primitive)
+{
+    return MU_ANY(location, config->locations, config->locations_count,
+                  location->discovery != MU_DISCOVERY_ALWAYS &&
+                      is_about(config, location, primitive));
+}
+
+struct name_context {
+    const char *node;
+    bool *needs_more; /* Set if the rule reads any other value. */
+};
+
+static const char *
+name_lookup(const void *context, const char *attribute)
+{
+    const struct name_context *name = context;
+
+    if (mu_text_equal(attribute, "#uname")) {
+        return name->node;
+    }
+    *name->needs_more = true;
+    return NULL;
+}
+
+static bool
+bans_by_name(const struct mu_config_location_rule *rule, const char *node, int64_t now_ms)
+{
+    bool needs_more = false;
+    const struct name_context context = {node, &needs_more};
+    const struct mu_rule_input input = {.now_ms = now_ms,
+                                        .node_lookup = name_lookup,
+                                        .node_context = &context,
+                                        .params_lookup = name_lookup,
+                                        .meta_lookup = name_lookup,
+                                        .resource_context = &context};
+    struct mu_instant next = MU_INSTANT_NEVER;
+
+    return rule->role == MU_ROLE_UNKNOWN && !rule->score_attribute &&
+           rule->score <= -MU_SCORE_INFINITY && mu_rule_is_true(rule->rule, &input, &next) &&
+           !needs_more && next.ms == MU_INSTANT_NEVER.ms;
+}
+
+static bool
+has_ban_rule(const struct mu_config_location *location, const char *node, int64_t now_ms)
+{
+    return location->role == MU_ROLE_UNKNOWN && location->sets_count == 0 &&
+           MU_ANY(rule, location->rules, location->rules_count, bans_by_name(rule, node, now_ms));
+}
+
+bool
+mu_discovery_excludes_node(const struct mu_config *config, uint32_t primitive, const char *node,
+                           int64_t now_ms)
+{
+    bool is_banned = false;
+
+    for (uint32_t i = 0; i < config->locations_count; i++) {
+        const struct mu_config_location *location = &config->locations[i];
+
+        if (location->discovery == MU_DISCOVERY_ALWAYS || !is_about(config, location, primitive)) {
+            continue;
+        }
+        /* For the scheduler, "exclusive" overrides "never". */
+        if (location->discovery == MU_DISCOVERY_EXCLUSIVE) {
+            return mu_discovery_is_disabled(config, primitive, node);
+        }
+        is_banned |= has_ban_rule(location, node, now_ms);
+    }
+    return is_banned || mu_discovery_is_disabled(config, primitive, node);
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_MODEL_DISCOVERY_H
+#define MU_MODEL_DISCOVERY_H
+
+/* Discovery: evaluates the resource-discovery option of location constraints without a scheduler.
+ *
+ * Invariant: in doubt, a node counts as probed. The replicas apply messages with the first two
+ * functions, so a change of their results needs a feature gate. */
+
+#include "model/config.h"
+
+/* Returns whether any constraint limits the probes of the primitive. */
+bool mu_discovery_is_limited(const struct mu_config *config, uint32_t primitive);
+
+/* Returns whether constraints keep probes and the resource off 'node', whatever rules yield. */
+bool mu_discovery_is_disabled(const struct mu_config *config, uint32_t primitive, const char *node);
+
+/* Likewise, but also obeys the rules whose result depends only on the node's name. */
+bool mu_discovery_excludes_node(const struct mu_config *config, uint32_t primitive,
+                                const char *node, int64_t now_ms);
+
+#endif /* MU_MODEL_DISCOVERY_H */
