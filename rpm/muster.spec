@@ -225,6 +225,10 @@ if [ "$1" -eq 0 ]; then
 fi
 
 %postun
+if [ "$1" -eq 0 ]; then
+    rm -rf %{_sysconfdir}/muster/units
+    rmdir %{_sysconfdir}/muster 2>/dev/null || :
+fi
 %{if_booted} systemctl daemon-reload || :
 
 %posttrans

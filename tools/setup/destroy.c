@@ -26,6 +26,7 @@
 #include "tools/setup/self_fencing.h"
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"
+#include "tools/setup/units.h"
 
 struct destroy {
     struct mu_setup_machine machine;
@@ -199,6 +200,7 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
     }
     if (!code) {
         mu_pcmk_disk_remove_cibs(MU_PCMK_DISK_TOP);
+        mu_setup_units_release(tool);
     }
     if (retired) {
         mu_output_format("Moved the state to %s\n", retired);

@@ -12,6 +12,7 @@
 #include "tools/setup/remote.h"
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"
+#include "tools/setup/units.h"
 
 enum { RELEASE_MS = 30 * 60 * 1000, PAUSE_US = 500000 };
 
@@ -68,6 +69,7 @@ local_destroy(struct mu_tool *tool)
     if (code) {
         return code;
     }
+    mu_setup_units_release(tool);
     if (retired) {
         mu_output_format("Moved the state to %s\n", retired);
     }
