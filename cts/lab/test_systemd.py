@@ -428,6 +428,16 @@ class ExclusiveUnits(unittest.TestCase):
         self.two.wait("! systemctl is-active rules", "the second instance is stopped")
         self.assertEqual(self.settle(self.one), before)
 
+    def test_2_a_node_that_is_excluded_from_probes_is_no_standby(self):
+        self.settle(self.one)
+        listed = "test -e /etc/muster/units/rules.service"
+        for ban in "-inf: node2", "rule -inf: #uname ne node1":
+            self.two.write("root/ban.crm", f"location away app resource-discovery=never {ban}\n")
+            self.two.run("muster --wait configure load update /root/ban.crm")
+            self.two.wait(f"! {listed}", "the unit is released")
+            self.two.run("muster --wait configure delete away")
+            self.two.wait(listed, "the node is a standby again")
+
     def test_2_a_joining_node_stops_its_own_instance(self):
         before = self.settle(self.one)
         self.two.run("systemctl stop musterd")
@@ -486,6 +496,14 @@ class ExclusiveUnits(unittest.TestCase):
         self.two.run("muster --wait resource stop app && muster --wait configure delete rules")
         self.assertEqual(self.two.run(self.RESTART), "active")
         self.assertNotIn("rules", self.two.run("ls /etc/muster/units"))
+
+    def test_7_destroy_returns_the_units_to_systemd(self):
+        self.two.run("muster --wait resource start app && muster --wait resource maintenance app on")
+        for machine in self.one, self.two:
+            machine.run("muster cluster destroy --yes --force")
+            machine.run("test ! -e /etc/muster/units && test ! -e /run/muster/units")
+            self.assertNotIn("muster", machine.run("systemctl show -P DropInPaths app legacy"))
+            machine.run("systemctl restart legacy && systemctl is-active legacy")
 
 
 class UnitWithSlowStop(unittest.TestCase):
