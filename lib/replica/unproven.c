@@ -350,6 +350,12 @@ key_add(struct mu_state *state, uint64_t key)
     }
 }
 
+static void
+key_remove(struct mu_state_unproven *list, uint64_t key)
+{
+    MU_KEEP_IF(one, list->agents, list->agents_count, one->key != key);
+}
+
 /* Lists an agent again if a fencing has not helped, because the next one would not either. The
  * history ends with the fencing, so a row with a key for the node remembers the failed stop, until
  * the resource is seen stopped or is started there. */
@@ -377,7 +383,7 @@ proof_reconsider(struct mu_apply *apply, const struct mu_state_history *entry)
     } else if (key_find(list, node_key) &&
                (entry->rc == MU_RC_NOT_RUNNING ||
                 mu_names_is_among(entry->op.name, "start stop migrate_from"))) {
-        MU_KEEP_IF(one, list->agents, list->agents_count, one->key != node_key);
+        key_remove(list, node_key);
     }
 }
 
@@ -432,6 +438,12 @@ monitors_promoted(const struct mu_state *state, const struct mu_config_op *op)
     return op->interval_ms > 0 && !op->is_off && role && mu_names_is_among(role, "Promoted Master");
 }
 
+static bool
+has_promoted_monitor(const struct mu_state *state, const struct mu_config_resource *primitive)
+{
+    return MU_ANY(op, primitive->ops, primitive->ops_count, monitors_promoted(state, op));
+}
+
 /* A script that starts its program in the background succeeds even with a wrong path. Without a
  * monitor the start must count: the resource might run for years, and a block would let the
  * resources below it move away. */
@@ -443,8 +455,7 @@ awaits_monitor(const struct mu_state *state, const struct mu_state_history *entr
         index == MU_CONFIG_NONE ? NULL : &state->config->resources[index];
 
     if (primitive && mu_text_equal(entry->op.name, "promote")) {
-        return !is_packaged(entry) &&
-               MU_ANY(op, primitive->ops, primitive->ops_count, monitors_promoted(state, op));
+        return !is_packaged(entry) && has_promoted_monitor(state, primitive);
     }
     return primitive && mu_text_equal(entry->op.name, "start") &&
            MU_ANY(op, primitive->ops, primitive->ops_count, op->interval_ms > 0 && !op->is_off);
@@ -572,7 +583,7 @@ mu_unproven_check_proof(struct mu_apply *apply, const struct mu_state_history *e
     }
     key = agent->key;
     list->serial += agent->store_ms == 0;
-    MU_KEEP_IF(one, list->agents, list->agents_count, one->key != key);
+    key_remove(list, key);
     /* The agent might have been repaired, so only a new failure has a node fenced. */
     for (uint32_t i = list->blocks_count; i-- > 0;) {
         if (list->blocks[i].key == key) {
