@@ -136,7 +136,7 @@ mu_schedule_remote_read_request(const struct mu_schedule_reader *reader,
 
     if (!who->is_remote_root || !node || resource == MU_CONFIG_NONE ||
         json_object_get(asked, "manual") ||
-        !mu_schedule_config_is_schedule(&state->config->resources[resource]) ||
+        !mu_series_is_schedule(&state->config->resources[resource]) ||
         (name.node && strcmp(name.node, node->name) != 0) || !is_active_on(state, node, resource)) {
         mu_errbuf_set(reader->err,
                       "permission denied: remote node \"%s\" can submit only the due jobs of its "

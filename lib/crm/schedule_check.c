@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "job/schedule_config.h"
+#include "model/series_name.h"
 
 static bool
 is_critical(const struct mu_config_resource *resource)
@@ -52,7 +53,7 @@ mu_schedule_check(const struct mu_config *config, struct mu_report *report)
 {
     for (uint32_t i = 0; i < config->resources_count; i++) {
         const struct mu_config_resource *resource = &config->resources[i];
-        const char *companion = mu_schedule_config_is_schedule(resource) && is_critical(resource)
+        const char *companion = mu_series_is_schedule(resource) && is_critical(resource)
                                     ? affected_resource_find(config, i)
                                     : NULL;
 
@@ -162,7 +163,7 @@ mu_schedule_check_values(const struct mu_config *config, uint32_t index,
     struct mu_schedule schedule;
     struct mu_diagnostics faults;
 
-    if (!options->zones || !mu_schedule_config_is_schedule(&config->resources[index])) {
+    if (!options->zones || !mu_series_is_schedule(&config->resources[index])) {
         return;
     }
     faults = mu_schedule_config_find_faults(&reader, config, index);

@@ -7,20 +7,13 @@
 #include "base/text.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "model/series_name.h"
 
 /* The value is in a file on each node (sys/agent_secret.h), or ACLs hide it. */
 static bool
 is_secret(const char *value)
 {
     return strcmp(value, "lrm://") == 0 || strcmp(value, MU_NAMES_HIDDEN) == 0;
-}
-
-bool
-mu_schedule_config_is_schedule(const struct mu_config_resource *resource)
-{
-    return resource->kind == MU_RESOURCE_PRIMITIVE &&
-           mu_text_equal_or_null(resource->provider, "muster") &&
-           mu_text_equal_or_null(resource->type, "schedule");
 }
 
 static struct mu_params
@@ -127,14 +120,13 @@ mu_schedule_config_check_change(const struct mu_schedule_reader *reader,
         uint32_t before = MU_CONFIG_NONE;
         const struct mu_diagnostic *fault;
 
-        if (mu_schedule_config_is_schedule(&config->resources[i])) {
+        if (mu_series_is_schedule(&config->resources[i])) {
             faults = mu_schedule_config_find_faults(reader, config, i);
         }
         if (faults.count > 0 && former) {
             before = mu_config_find_resource(former, config->resources[i].id);
         }
-        if (before != MU_CONFIG_NONE &&
-            mu_schedule_config_is_schedule(&former->resources[before])) {
+        if (before != MU_CONFIG_NONE && mu_series_is_schedule(&former->resources[before])) {
             known = mu_schedule_config_find_faults(reader, former, before);
         }
         fault = first_new_fault_find(faults, known);

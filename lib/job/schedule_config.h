@@ -15,8 +15,6 @@
 #include "model/config.h"
 #include "model/status.h"
 
-bool mu_schedule_config_is_schedule(const struct mu_config_resource *resource);
-
 /* A schedule at one time, on 'node' or, if that is null, on any node. */
 struct mu_schedule_place {
     const struct mu_config *config;

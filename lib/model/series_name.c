@@ -4,6 +4,15 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "model/config.h"
+
+bool
+mu_series_is_schedule(const struct mu_config_resource *resource)
+{
+    return resource->kind == MU_RESOURCE_PRIMITIVE &&
+           mu_text_equal_or_null(resource->provider, "muster") &&
+           mu_text_equal_or_null(resource->type, "schedule");
+}
 
 struct mu_series_name
 mu_series_name_split(const char *name)

@@ -5,11 +5,17 @@
 /* Series name: the name under which a schedule submits its jobs. It is the ID of the resource,
  * or ID@NODE for an instance of a clone. */
 
+#include <stdbool.h>
+
 #include "base/arena.h"
 #include "base/limits.h"
 
 /* With the ID of a schedule, the transient attribute of a node that lacks its program. */
 #define MU_MISSING_PROGRAM_PREFIX "missing-program-"
+
+struct mu_config_resource;
+
+bool mu_series_is_schedule(const struct mu_config_resource *resource);
 
 struct mu_series_name {
     char resource[MU_NAME_SIZE_MAX]; /* Empty if it is too long for an ID. */

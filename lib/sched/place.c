@@ -505,7 +505,7 @@ missing_program_ban(struct mu_sched *sched, struct mu_sched_resource *resource)
     const char *name;
 
     if (resource->parent || resource->config == MU_STATE_NONE ||
-        !mu_text_equal_or_null(sched->config->resources[resource->config].type, "schedule")) {
+        !mu_series_is_schedule(&sched->config->resources[resource->config])) {
         return;
     }
     name = mu_text_make(sched->arena, MU_MISSING_PROGRAM_PREFIX "%s", resource->id);

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "crm/report.h"
+#include "model/series_name.h"
 #include "sys/zone.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
@@ -40,12 +41,12 @@ mu_schedule_find(struct mu_tool *tool, const struct mu_config *config, const cha
         config->resources[index].children_count > 0) {
         index = config->resources[index].first_child;
     }
-    if (index != MU_CONFIG_NONE && mu_schedule_config_is_schedule(&config->resources[index])) {
+    if (index != MU_CONFIG_NONE && mu_series_is_schedule(&config->resources[index])) {
         *ret_resource = index;
         return MU_TOOL_OK;
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        if (mu_schedule_config_is_schedule(&config->resources[i])) {
+        if (mu_series_is_schedule(&config->resources[i])) {
             *mu_vec_add(&tool->arena, &names) = config->resources[i].id;
         }
     }

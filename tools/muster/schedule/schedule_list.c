@@ -290,7 +290,7 @@ rows_make(struct listing *listing, int argc, char **argv)
         code = named_schedule_rows_add(listing, argv[i]);
     }
     for (uint32_t i = 0; !code && argc == 0 && i < listing->config->resources_count; i++) {
-        if (mu_schedule_config_is_schedule(&listing->config->resources[i])) {
+        if (mu_series_is_schedule(&listing->config->resources[i])) {
             schedule_rows_add(listing, i);
         }
     }

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "base/time.h"
+#include "model/series_name.h"
 #include "show/show.h"
 #include "sys/zone.h"
 #include "tools/common/cli/arguments.h"
@@ -35,7 +36,7 @@ is_configured(struct mu_tool *tool, const char *name)
     uint32_t index = mu_schedule_get_config(tool, &config) ? MU_CONFIG_NONE
                                                            : mu_config_find_resource(config, name);
 
-    return index != MU_CONFIG_NONE && mu_schedule_config_is_schedule(&config->resources[index]);
+    return index != MU_CONFIG_NONE && mu_series_is_schedule(&config->resources[index]);
 }
 
 static int
