@@ -434,6 +434,8 @@ while True:
         lab = self.lab
         lab.wait(lambda: "armed 76000 " in str(self.status()["nodes"]),
                  "the extended lease is published")
+        self.good("configure", "property", "stonith-enabled=false")
+        lab.wait(lambda: "armed 76000 " not in str(self.status()["nodes"]), "the node is disarmed")
         lab.stop_daemon("remote1")
         lab.wait(lambda: not lab.processes("remote1", "muster-remoted"), "the daemon has exited")
         lab.write("remote1", "/run/supervisor", self.SUPERVISOR)

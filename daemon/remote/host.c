@@ -24,7 +24,7 @@
 #include "daemon/services/notify.h"
 #include "daemon/services/startup.h"
 #include "daemon/services/unit_job.h"
-#include "model/pause.h"
+#include "remote/link_pause.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 
@@ -109,12 +109,8 @@ effect_perform(struct host *host, const struct mu_remote_effect *effect)
     case MU_REMOTE_EFFECT_ANSWER:
         mu_remoted_relay_receive(host->relay, &effect->call);
         break;
-    case MU_REMOTE_EFFECT_WATCHDOG_OPEN:
-        /* The link carries the pause only as the timeout that the cluster asks for. */
-        mu_notify_set_pause(&host->notify, effect->watchdog.timeout_ms - MU_PAUSE_HEARTBEAT_MS);
-        mu_remoted_lease_perform_effect(&host->lease, effect);
-        break;
     case MU_REMOTE_EFFECT_REMEMBER:
+    case MU_REMOTE_EFFECT_WATCHDOG_OPEN:
     case MU_REMOTE_EFFECT_WATCHDOG_FEED:
     case MU_REMOTE_EFFECT_WATCHDOG_STOP:
     case MU_REMOTE_EFFECT_WATCHDOG_CLOSE:
@@ -165,6 +161,7 @@ host_step(void *user, struct mu_remote_event *event)
         effect_perform(host, &effects.items[i]);
     }
     host->is_stepping = false;
+    mu_notify_set_pause(&host->notify, mu_remote_get_pause_ms(host->server));
     if (host->is_connected && !mu_remote_is_connected(host->server)) {
         host->is_connected = false;
         mu_remoted_relay_on_disconnected(host->relay);

@@ -8,6 +8,7 @@
 
 #include "model/remote_lease.h"
 #include "base/text.h"
+#include "remote/link_pause.h"
 #include "remote/remote_private.h"
 
 static const int64_t FEED_MS = 1000;
@@ -154,6 +155,7 @@ mu_remote_lease_on_heartbeat(struct mu_remote *remote, const struct mu_link_beat
 {
     struct mu_remote_lease *lease = &remote->lease;
 
+    lease->pause_ms = mu_link_get_pause_ms(beat);
     if (!beat->is_empty) {
         mu_remote_lease_mark_busy(remote);
     } else if (!lease->is_jobs_busy && !mu_remote_operations_are_busy(remote)) {
@@ -338,6 +340,12 @@ mu_remote_lease_deadline(const struct mu_remote *remote)
         return MU_INSTANT_NEVER;
     }
     return lease->is_open && lease->is_running ? mu_instant_min(end, lease->feed_due) : end;
+}
+
+int64_t
+mu_remote_get_pause_ms(const struct mu_remote *remote)
+{
+    return remote->lease.pause_ms;
 }
 
 int64_t
