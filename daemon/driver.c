@@ -855,8 +855,8 @@ open_readings(struct mu_driver *driver, struct mu_errbuf *err)
         drill_send, on_readings_changed, driver});
     driver->readings = mu_readings_new(&(struct mu_readings_config){
         driver->config.loop, driver->core, driver->fence_watch,
-        driver->config.settings->state_folder, driver->config.boot_id, readings_announce,
-        on_readings_changed, driver});
+        driver->config.settings->state_folder, driver->config.settings->run_folder,
+        driver->config.boot_id, readings_announce, on_readings_changed, driver});
     if (!driver->readings) {
         int error = -errno;
 

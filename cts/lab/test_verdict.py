@@ -100,6 +100,29 @@ alert log {PROGRAM}
         self.lab.wait(lambda: self.status()["health"] == "healthy", "the faults are cleared")
 
 
+class ReadOnlyDisk(LabTest):
+    def follow(self, node):
+        """One node is down."""
+
+    def test_the_node_survives_a_membership_change(self):
+        lab = self.lab
+        ring_id = "/var/lib/corosync/ringid_1"
+
+        def is_in_memory():
+            return ring_id in lab.shell("node1", "cat /proc/mounts")
+
+        def read_sequence():
+            return int(lab.shell("node1", f"od -An -tu8 {ring_id}") or 0)  # Empty during a write.
+        before = read_sequence()
+        lab.shell("node1", "mount -o bind,ro /var/lib/corosync /var/lib/corosync")
+        lab.wait(is_in_memory, "the ring ID is kept in memory")
+        lab.halt("node3")
+        lab.wait(lambda: read_sequence() > before, "Corosync has stored a new ring ID")
+        lab.wait(lambda: lab.online("node1") == ["node1", "node2"], "node1 is still a member")
+        lab.shell("node1", "mount -o remount,bind,rw /var/lib/corosync")
+        lab.wait(lambda: not is_in_memory() and read_sequence() > before, "the ring ID is on disk")
+
+
 class Recovery(LabTest):
     @classmethod
     def make_lab(cls):

@@ -7,7 +7,7 @@
  * Mount flags do not show every read-only file system. A thread writes one block to an unnamed
  * file, past the page cache but without a sync, so that it flushes nothing of other programs.
  *
- * Invariants: the event loop never touches these disks. A fault is only reported. */
+ * Invariant: the event loop never touches these disks. */
 
 struct mu_disk_probe;
 

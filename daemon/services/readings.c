@@ -10,6 +10,7 @@
 #include "daemon/corosync/sensor.h"
 #include "daemon/services/disk_probe.h"
 #include "daemon/services/loss_watch.h"
+#include "daemon/services/ring_id_file.h"
 #include "replica/remotes.h"
 #include "sys/clock.h"
 
@@ -19,6 +20,8 @@ struct mu_readings_keeper {
     struct mu_readings_config config;
     struct mu_sensor *sensor;
     struct mu_disk_probe *probe;
+    struct mu_ring_id_file *ring_id_file;
+    uint64_t ring_seq;
     struct mu_loss_watch *losses;
     struct mu_loop_timer poll;
     struct mu_instant retry; /* An announcement that is not back by then is repeated. */
@@ -103,9 +106,15 @@ on_machine_poll(void *user)
 {
     struct mu_readings_keeper *keeper = user;
     const struct mu_instant now = mu_clock_now();
+    const char *directory = mu_field_text(keeper->local, "state_dir");
 
-    keeper->disk_fault =
-        mu_disk_probe_poll(keeper->probe, mu_field_text(keeper->local, "state_dir"));
+    keeper->disk_fault = mu_disk_probe_poll(keeper->probe, directory);
+    mu_ring_id_file_update(
+        keeper->ring_id_file,
+        &(struct mu_ring_id_file_status){.directory = directory,
+                                         .node_id = mu_core_get_node_id(keeper->config.core),
+                                         .ring_seq = keeper->ring_seq,
+                                         .has_disk_fault = keeper->disk_fault != NULL});
     mu_loss_watch_poll(keeper->losses);
     if (mu_instant_is_due(keeper->retry, now)) {
         health_announce(keeper);
@@ -116,6 +125,9 @@ on_machine_poll(void *user)
 void
 mu_readings_record_event(struct mu_readings_keeper *keeper, const struct mu_event *event)
 {
+    if (event->type == MU_EVENT_RING) {
+        keeper->ring_seq = event->ring.ring.seq;
+    }
     mu_loss_watch_record_event(keeper->losses, event);
 }
 
@@ -263,7 +275,8 @@ mu_readings_new(const struct mu_readings_config *config)
     keeper->losses =
         mu_loss_watch_new(config->core, config->state_directory, config->boot_id, keeper->report);
     keeper->probe = keeper->losses ? mu_disk_probe_new(config->state_directory) : NULL;
-    keeper->sensor = keeper->probe ? mu_sensor_new(config->loop, on_reading, keeper) : NULL;
+    keeper->ring_id_file = keeper->probe ? mu_ring_id_file_new(config->run_directory) : NULL;
+    keeper->sensor = keeper->ring_id_file ? mu_sensor_new(config->loop, on_reading, keeper) : NULL;
     if (!keeper->sensor) {
         int error = errno;
 
@@ -279,6 +292,7 @@ mu_readings_free(struct mu_readings_keeper *keeper)
 {
     if (keeper) {
         mu_sensor_free(keeper->sensor);
+        mu_ring_id_file_free(keeper->ring_id_file);
         mu_disk_probe_free(keeper->probe);
         mu_loss_watch_free(keeper->losses);
         mu_loop_timer_disarm(&keeper->poll);

@@ -18,6 +18,7 @@ struct mu_readings_config {
     const struct mu_core *core;
     const struct mu_fence_watch *fence_watch;
     const char *state_directory;
+    const char *run_directory;
     const char *boot_id;
 
     /* Sends 'facts' to all nodes. */
