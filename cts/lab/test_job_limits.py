@@ -130,6 +130,8 @@ class SmallNode(Jobs):
             fill = f"fallocate -l $(($({limit}) * 3 / 4)) /mnt/left"
             self.assertEqual(self.finish("--", "sh", "-c", fill)[0], 0)
             self.assertIn("remove their files", allocate(240)[2])
+            self.lab.shell("node1", f"fallocate -l $(($({limit}) / 4 + (30 << 20))) /mnt/cache")
+            self.assertIn("remove their files", self.finish("--", "true")[2])
         self.lab.shell("node1", "umount /mnt")
         self.assertEqual(allocate(180)[0], 0)
 
@@ -143,9 +145,21 @@ class SmallNode(Jobs):
                                            f"cat /dev/zero >own/large; {ending}")
             self.assertNotEqual(status, 0)
             self.assertIn("filled /dev/shm on node1", shown)
-            self.lab.shell("node1", "cd /dev/shm; test -s earlier -a -s lock -a -s smaller -a ! -e own/large")
+            self.lab.shell("node1", "cd /dev/shm; test -s earlier -a -s lock -a -s smaller -a ! -s own/large")
         self.lab.shell("node1", "! cat /dev/zero >/dev/shm/service")
         self.assertEqual(self.finish("--", "true")[0], 0)
+
+    def test_only_data_of_the_job_is_discarded(self):
+        self.lab.shell("node1", "mount -t tmpfs -o size=64M small /dev/shm")
+        self.addCleanup(self.lab.shell, "node1", "umount -l /dev/shm")
+        script = ("cd /dev/shm; touch begun; until test -e go; do sleep 0.1; done; "
+                  "head -c 17M /dev/zero >>mixed; fallocate -l 13M one; cat /dev/zero >two")
+        job = self.good("job", "submit", "--", "sh", "-c", script).strip()
+        self.lab.wait(lambda: "begun" in self.lab.shell("node1", "ls /dev/shm"), "the job runs")
+        self.lab.shell("node1", "cd /dev/shm; head -c 20M /dev/zero >service; echo >mixed; touch go")
+        self.assertNotEqual(self.tool("job", "wait", job).returncode, 0)
+        self.assertEqual(self.lab.shell("node1", "cd /dev/shm; stat -c %s service mixed one two").split(),
+                         [str(20 << 20), str((17 << 20) + 1), "0", "0"])
 
 
 if __name__ == "__main__":

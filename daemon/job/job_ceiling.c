@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemon/job/job_ceiling.h"
 
+#include <errno.h>
 #include <inttypes.h>
+#include <sys/sysinfo.h>
 
 #include "daemon/job/job_cgroup.h"
 #include "daemon/job/job_scope.h"
@@ -10,7 +12,9 @@
 enum {
     RESERVE_MIN = 96 << 20,
     RESERVE_MAX = 512 << 20,
-    RESERVE_DIVISOR = 50, /* 2 % of the node's memory. */
+    RESERVE_DIVISOR = 50,  /* 2 % of the node's memory. */
+    START_BYTES = 8 << 20, /* What a supervisor and a small command need. */
+    INDEX_DIVISOR = 256,   /* The kernel's index of a file's pages is charged too. */
 };
 
 /* Jobs get at least half of 'room', so that a small one runs even on a node that is nearly full. */
@@ -31,17 +35,42 @@ limit_file_name(int version)
     return version == 2 ? "memory.max" : "memory.limit_in_bytes";
 }
 
-bool
-mu_job_ceiling_is_held_by_files(const char *directory)
+static bool
+shared_memory_read(const char *directory, int64_t *ret_shared, int64_t *ret_limit)
 {
     const int version = mu_job_cgroup_hierarchy(MU_JOB_CGROUP_MEMORY)->version;
     const char *key = version == 2 ? "shmem" : "total_shmem";
+
+    return mu_cgroup_read_counter(directory, "memory.stat", key, ret_shared) == 0 &&
+           *ret_shared > 0 &&
+           mu_cgroup_read_counter(directory, limit_file_name(version), NULL, ret_limit) == 0;
+}
+
+bool
+mu_job_ceiling_is_held_by_files(const char *directory)
+{
     int64_t limit;
     int64_t shared;
 
-    return mu_cgroup_read_counter(directory, limit_file_name(version), NULL, &limit) == 0 &&
-           mu_cgroup_read_counter(directory, "memory.stat", key, &shared) == 0 &&
-           shared > limit / 2;
+    return shared_memory_read(directory, &shared, &limit) && shared > limit / 2;
+}
+
+bool
+mu_job_ceiling_is_exhausted(void)
+{
+    const bool is_slice = mu_job_cgroup_has_systemd();
+    char directory[MU_CGROUP_PATH_SIZE];
+    struct sysinfo node;
+    int64_t limit;
+    int64_t shared;
+
+    /* With free swap, the kernel makes room by itself. */
+    return sysinfo(&node) == 0 && (uint64_t)node.freeswap * node.mem_unit < START_BYTES &&
+           mu_job_cgroup_parent_path(MU_JOB_CGROUP_MEMORY, is_slice, directory) == 0 &&
+           shared_memory_read(directory, &shared, &limit) &&
+           mu_job_ceiling_update(directory, is_slice) &&
+           shared_memory_read(directory, &shared, &limit) && shared > limit / 2 &&
+           limit - shared < START_BYTES + shared / INDEX_DIVISOR;
 }
 
 bool
@@ -71,8 +100,10 @@ mu_job_ceiling_update(const char *directory, bool is_slice)
         return true;
     }
     rc = is_slice ? mu_job_scope_has_memory_limit() : 0;
-    if (rc == 0) {
-        (void)mu_cgroup_write(directory, file, "%" PRId64, room - reserve);
+    /* v1 rejects a limit below what it cannot reclaim, but the jobs must not grow further. */
+    if (rc == 0 && mu_cgroup_write(directory, file, "%" PRId64, room - reserve) == -EBUSY &&
+        mu_cgroup_read_counter(directory, "memory.usage_in_bytes", NULL, &used) == 0) {
+        (void)mu_cgroup_write(directory, file, "%" PRId64, used);
     }
     configured = rc > 0 ? limit : -1;
     return true;

@@ -19,4 +19,7 @@ bool mu_job_ceiling_update(const char *directory, bool is_slice);
  */
 bool mu_job_ceiling_is_held_by_files(const char *directory);
 
+/* Returns whether they leave too little for any job, even after an update of the limit. */
+bool mu_job_ceiling_is_exhausted(void);
+
 #endif /* MU_DAEMON_JOB_JOB_CEILING_H */

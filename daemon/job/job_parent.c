@@ -55,6 +55,7 @@ struct supervisor {
     struct mu_job_order order;
     struct mu_job_shm shm;
     bool has_filled_shm;
+    bool was_out_of_memory; /* The next run needs a new supervisor, which checks the ceiling. */
     struct mu_job_record record;
     unsigned char message[MU_JOB_SERVE_ORDER_SIZE_MAX];
 };
@@ -148,6 +149,15 @@ session_and_cgroup_leave(void)
 
 /* ---- One run ------------------------------------------------------------------------- */
 
+static const char *
+held_memory_describe(void)
+{
+    return mu_text_make(
+        &self.run_arena,
+        "out of memory on %s, where jobs hold most of theirs as shared memory; remove their files from /dev/shm or another tmpfs",
+        self.order.node);
+}
+
 /* Returns what the user must know about the limits of the run that has just finished. */
 static const char *
 limits_describe(enum mu_job_oom oom)
@@ -164,10 +174,7 @@ limits_describe(enum mu_job_oom oom)
     }
     if (oom == MU_JOB_OOM_NODE &&
         mu_job_ceiling_is_held_by_files(self.confinement.jobs_directory)) {
-        return mu_text_make(
-            &self.run_arena,
-            "out of memory on %s, where jobs hold most of theirs as shared memory; remove their files from /dev/shm or another tmpfs",
-            order->node);
+        return held_memory_describe();
     }
     if (oom == MU_JOB_OOM_NODE) {
         return mu_text_make(&self.run_arena, "out of memory on %s; %s", order->node,
@@ -223,14 +230,16 @@ limits_apply(struct mu_job_result *result)
     const enum mu_job_oom oom = mu_job_confine_check_oom_kill(&self.confinement);
     bool has_failed = oom != MU_JOB_OOM_NONE && self.order.kind != MU_JOB_KIND_MAP;
 
+    self.was_out_of_memory = oom == MU_JOB_OOM_NODE;
     result->text = limits_describe(oom);
     if (self.has_filled_shm || mu_job_shm_is_filled(&self.shm)) {
-        mu_job_shm_remove_files(&self.shm);
         has_failed = true;
         result->text = mu_text_make(
             &self.run_arena,
-            "the job filled /dev/shm on %s, so its large files there were removed; use another directory, or enlarge that one",
-            self.order.node);
+            "the job filled /dev/shm on %s%s; use another directory, or enlarge that one",
+            self.order.node,
+            mu_job_shm_truncate_files(&self.shm) ? ", so its large files there were truncated"
+                                                 : "; remove its files there");
     } else if (self.record.output_error != 0 && oom == MU_JOB_OOM_NONE) {
         result->text =
             mu_text_make(&self.run_arena, "the output is incomplete: cannot store it on %s: %s",
@@ -252,6 +261,10 @@ command_execute(int report_fd)
     int ends[2];
     pid_t pid;
 
+    /* In the cgroup, this process could be killed before it has reported the cause. */
+    if (!self.is_set_up && mu_job_ceiling_is_exhausted()) {
+        return refused_result_make(held_memory_describe());
+    }
     if (!session_and_cgroup_enter(&err)) {
         return refused_result_make(err.text);
     }
@@ -423,7 +436,7 @@ orders_serve(void)
         reply.is_reusable = reply.error == 0 && self.is_set_up && self.order.parts > 1 &&
                             self.order.kind == MU_JOB_KIND_ARRAY && !self.order.schedule[0] &&
                             self.record.header.how != MU_JOB_REFUSED &&
-                            !self.session.is_supervisor_timed &&
+                            !self.session.is_supervisor_timed && !self.was_out_of_memory &&
                             mu_job_confine_is_reusable(&self.confinement);
         (void)mu_text_format(reply.scope_error, sizeof(reply.scope_error), "%s",
                              self.confinement.scope_error.text);

@@ -7,9 +7,13 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
+#include "daemon/job/job_pages.h"
+
 #define DIRECTORY "/dev/shm"
+#define TRUNCATED_MARK "trusted.muster.truncated" /* An attribute that only root can set. */
 
 enum {
     RESERVE_MAX = 32 << 20,
@@ -25,7 +29,7 @@ struct walk {
     int64_t charged_bytes;
     int64_t found_bytes;
     int64_t size_min; /* Smaller files are ignored. */
-    bool removes;
+    bool truncates;
 };
 
 /* Returns the bytes by which the free space falls short of the reserve, or 0. */
@@ -45,32 +49,71 @@ shortage_measure(void)
     return shortage > 0 ? shortage : 0;
 }
 
-/* Before Linux 5.18, a tmpfs has no time of creation. */
 static bool
-is_of_run(const struct mu_job_shm *run, const struct statx *file)
+is_during_run(const struct mu_job_shm *run, struct statx_timestamp when)
 {
-    const struct statx_timestamp created =
-        file->stx_mask & STATX_BTIME ? file->stx_btime : file->stx_ctime;
-
-    return S_ISREG(file->stx_mode) && file->stx_uid == run->uid &&
-           created.tv_sec * 1000 + created.tv_nsec / 1000000 >= run->started_ms - TICK_MS_MAX;
+    return when.tv_sec * 1000 + when.tv_nsec / 1000000 >= run->started_ms - TICK_MS_MAX;
 }
 
-/* The kernel grants a write lease only on a file that no other process has open or mapped. */
 static bool
-unused_file_remove(int directory_fd, const char *name)
+is_changed_by_user(const struct mu_job_shm *run, const struct statx *file)
 {
-    const int fd = openat(directory_fd, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-    bool is_removed;
+    return S_ISREG(file->stx_mode) && file->stx_uid == run->uid &&
+           is_during_run(run, file->stx_ctime);
+}
+
+/* A retry fills the file that was truncated after the last try. Before Linux 5.18, a tmpfs has no
+ * time of creation. */
+static bool
+is_new(const struct mu_job_shm *run, int fd, const struct statx *file)
+{
+    return !(file->stx_mask & STATX_BTIME) || is_during_run(run, file->stx_btime) ||
+           fgetxattr(fd, TRUNCATED_MARK, NULL, 0) >= 0;
+}
+
+/* The kernel grants a write lease only on a file that no other process has open or mapped, and
+ * delays later opens. The file is not unlinked, because another program might have created its
+ * name, or might rename another file to it. */
+static bool
+own_file_truncate(const struct mu_job_shm *run, int fd)
+{
+    struct mu_job_pages pages;
+    struct statx file;
+
+    /* The default signal for a broken lease would end this process. */
+    if (fcntl(fd, F_SETSIG, SIGURG) < 0 || fcntl(fd, F_SETLEASE, F_WRLCK) < 0 ||
+        statx(fd, "", AT_EMPTY_PATH, STATX_BASIC_STATS | STATX_BTIME, &file) < 0 ||
+        !is_changed_by_user(run, &file) || !is_new(run, fd, &file)) {
+        return false;
+    }
+    pages = mu_job_pages_count(fd, run->confinement->memory_directory, INT64_MAX);
+    if (pages.foreign_bytes > 0 || pages.own_bytes != (int64_t)file.stx_blocks * BLOCK_SIZE ||
+        fcntl(fd, F_GETLEASE) != F_WRLCK || ftruncate(fd, 0) < 0) {
+        return false;
+    }
+    (void)fsetxattr(fd, TRUNCATED_MARK, "1", 1, 0);
+    return true;
+}
+
+/* Returns whether the file counts for the walk. A sample of its pages rules out most files of
+ * other programs. */
+static bool
+file_visit(const struct walk *walk, int directory_fd, const char *name, const struct statx *file)
+{
+    const int fd =
+        openat(directory_fd, name,
+               (walk->truncates ? O_RDWR : O_RDONLY) | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    struct mu_job_pages sample;
+    bool is_counted;
 
     if (fd < 0) {
         return false;
     }
-    /* The default signal for a broken lease would end this process. */
-    is_removed = fcntl(fd, F_SETSIG, SIGURG) == 0 && fcntl(fd, F_SETLEASE, F_WRLCK) == 0 &&
-                 unlinkat(directory_fd, name, 0) == 0;
+    sample = mu_job_pages_count(fd, walk->run->confinement->memory_directory, FILE_SIZE_MIN);
+    is_counted = is_new(walk->run, fd, file) && sample.own_bytes >= sample.foreign_bytes &&
+                 (!walk->truncates || own_file_truncate(walk->run, fd));
     (void)close(fd);
-    return is_removed;
+    return is_counted;
 }
 
 /* Any user can write there, so no link is followed. */
@@ -95,9 +138,10 @@ directory_walk(struct walk *walk, int parent_fd, const char *name, int depth)
         bytes = (int64_t)file.stx_blocks * BLOCK_SIZE;
         if (S_ISDIR(file.stx_mode) && depth < DEPTH_MAX) {
             directory_walk(walk, fd, entry->d_name, depth + 1);
-        } else if (is_of_run(walk->run, &file) && bytes >= walk->size_min &&
+        } else if (is_changed_by_user(walk->run, &file) && bytes >= walk->size_min &&
+                   (!walk->truncates || bytes < 2 * walk->size_min) &&
                    walk->found_bytes + bytes <= walk->charged_bytes &&
-                   (!walk->removes || unused_file_remove(fd, entry->d_name))) {
+                   file_visit(walk, fd, entry->d_name, &file)) {
             walk->found_bytes += bytes;
         }
     }
@@ -106,14 +150,14 @@ directory_walk(struct walk *walk, int parent_fd, const char *name, int depth)
 
 /* The kernel updates the counters of a cgroup in batches, so the charge gets a margin. */
 static struct walk
-walk_make(const struct mu_job_shm *run, bool removes)
+walk_make(const struct mu_job_shm *run, bool truncates)
 {
     const int64_t charged_bytes = mu_job_confine_shared_bytes(run->confinement);
 
     return (struct walk){.run = run,
                          .charged_bytes = charged_bytes + charged_bytes / 8,
                          .size_min = FILE_SIZE_MIN,
-                         .removes = removes};
+                         .truncates = truncates};
 }
 
 bool
@@ -132,10 +176,9 @@ mu_job_shm_is_filled(const struct mu_job_shm *run)
     return walk.found_bytes >= shortage;
 }
 
-/* Another program of the user might have created some of the files. So the largest go first, and
- * the others stay if that is enough. */
-void
-mu_job_shm_remove_files(const struct mu_job_shm *run)
+/* The largest files go first, and the others stay if that is enough. */
+bool
+mu_job_shm_truncate_files(const struct mu_job_shm *run)
 {
     struct walk walk = walk_make(run, true);
 
@@ -145,4 +188,5 @@ mu_job_shm_remove_files(const struct mu_job_shm *run)
     for (; walk.size_min >= FILE_SIZE_MIN && shortage_measure() > 0; walk.size_min /= 2) {
         directory_walk(&walk, AT_FDCWD, DIRECTORY, 0);
     }
+    return shortage_measure() == 0 && walk.found_bytes > 0;
 }

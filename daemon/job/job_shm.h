@@ -7,8 +7,8 @@
  * Jobs share that directory with the node, so no limit applies to them alone. A file counts as a
  * run's if its user has created it during the run, and the run's cgroup is charged with as much.
  *
- * Invariant: no file is removed that a process has open or mapped, and none smaller than 1 MiB,
- * such as a lock or a state file of another program of that user. */
+ * Invariant: no file is unlinked. One is truncated only if no process has it open or mapped, and
+ * the kernel confirms that the job has allocated each of its pages (job_pages.h). */
 
 #include <stdbool.h>
 #include <sys/types.h>
@@ -24,7 +24,8 @@ struct mu_job_shm {
 /* Returns whether /dev/shm is all but full, and would not be without the files of the run. */
 bool mu_job_shm_is_filled(const struct mu_job_shm *run);
 
-/* Removes the largest files of a run that has filled /dev/shm and has ended. */
-void mu_job_shm_remove_files(const struct mu_job_shm *run);
+/* Truncates the largest files of a run that has filled /dev/shm and has ended. Returns whether
+ * that has ended the shortage. */
+bool mu_job_shm_truncate_files(const struct mu_job_shm *run);
 
 #endif /* MU_DAEMON_JOB_JOB_SHM_H */
