@@ -2,7 +2,9 @@
 #include "daemon/job/job_ceiling.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <sys/sysinfo.h>
 
 #include "daemon/job/job_cgroup.h"
@@ -33,6 +35,29 @@ static const char *
 limit_file_name(int version)
 {
     return version == 2 ? "memory.max" : "memory.limit_in_bytes";
+}
+
+/* Unlike inotify, F_NOTIFY takes none of the 128 instances that all of root's programs share. The
+ * descriptor stays open until the process exits. */
+void
+mu_job_ceiling_watch(const char *directory)
+{
+    const int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (fd >= 0 && fcntl(fd, F_SETSIG, SIGURG) == 0) {
+        (void)fcntl(fd, F_NOTIFY, DN_MODIFY | DN_MULTISHOT);
+    }
+}
+
+bool
+mu_job_ceiling_is_lifted(const char *directory)
+{
+    const int version = mu_job_cgroup_hierarchy(MU_JOB_CGROUP_MEMORY)->version;
+    int64_t limit;
+
+    /* v1 rounds the largest number down to whole pages. */
+    return mu_cgroup_read_counter(directory, limit_file_name(version), NULL, &limit) == 0 &&
+           limit > INT64_MAX / 2;
 }
 
 static bool

@@ -15,6 +15,13 @@
  * now. Returns false if that cgroup does not exist. */
 bool mu_job_ceiling_update(const char *directory, bool is_slice);
 
+/* systemd lifts the limit whenever it rewrites the slice: at a reload, or after the last scope.
+ * From now on, the caller receives SIGURG when a file in 'directory' is written. */
+void mu_job_ceiling_watch(const char *directory);
+
+/* Returns whether 'directory' has no limit. */
+bool mu_job_ceiling_is_lifted(const char *directory);
+
 /* Returns whether tmpfs files and shared memory, which outlast their jobs, take most of the limit.
  */
 bool mu_job_ceiling_is_held_by_files(const char *directory);

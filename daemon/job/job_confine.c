@@ -216,6 +216,7 @@ scope_enter(struct mu_job_confinement *confinement, const char *name,
         return false;
     }
     cgroups_find(confinement, unit);
+    mu_job_ceiling_watch(confinement->jobs_directory);
     return true;
 }
 
@@ -224,7 +225,9 @@ mu_job_confine_update_ceiling(struct mu_job_confinement *confinement)
 {
     const int64_t now_ms = mu_clock_now().ms;
 
-    if (confinement->jobs_directory[0] && now_ms - confinement->ceiling_ms >= CEILING_AGE_MS &&
+    if (confinement->jobs_directory[0] &&
+        (now_ms - confinement->ceiling_ms >= CEILING_AGE_MS ||
+         mu_job_ceiling_is_lifted(confinement->jobs_directory)) &&
         mu_job_ceiling_update(confinement->jobs_directory, mu_job_cgroup_has_systemd())) {
         confinement->ceiling_ms = now_ms;
     }

@@ -124,6 +124,7 @@ supervisor_init(const char *directory)
     (void)sigemptyset(&signals);
     (void)sigaddset(&signals, SIGTERM);
     (void)sigaddset(&signals, SIGCHLD);
+    (void)sigaddset(&signals, SIGURG);
     (void)sigprocmask(SIG_SETMASK, &signals, NULL);
     self.signal_fd = signalfd(-1, &signals, SFD_CLOEXEC | SFD_NONBLOCK);
     self.record.fd = -1;

@@ -94,7 +94,7 @@ events_wait(struct run *run)
                            {.fd = run->watch.daemon_fd, .events = POLLIN}};
     int64_t left_ms =
         (run->next_ms < run->check_ms ? run->next_ms : run->check_ms) - mu_clock_now().ms;
-    struct signalfd_siginfo signal;
+    struct signalfd_siginfo signal = {0};
     char request;
 
     (void)poll(fds, 3, left_ms < 0 ? 0 : (int)left_ms);
@@ -104,6 +104,9 @@ events_wait(struct run *run)
     if (fds[1].revents && read(fds[1].fd, &signal, sizeof(signal)) > 0 &&
         signal.ssi_signo == SIGTERM) {
         terminate_with_reason(run, MU_JOB_STOPPED);
+    }
+    if (signal.ssi_signo == SIGURG) {
+        run->check_ms = 0; /* See mu_job_ceiling_watch(). */
     }
     if (fds[2].revents) {
         if (recv(fds[2].fd, &request, 1, MSG_DONTWAIT) > 0) {

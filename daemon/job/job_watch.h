@@ -16,7 +16,7 @@ struct mu_job_watch {
     struct mu_job_record *record;
     struct mu_exec_tree tree;   /* Its leader is negative if the command could not be started. */
     int output_fd;              /* A non-blocking pipe. */
-    int signal_fd;              /* For SIGCHLD and SIGTERM. */
+    int signal_fd;              /* For SIGCHLD, SIGTERM and SIGURG. */
     int daemon_fd;              /* A message asks to stop the run. Negative if there is none. */
     bool (*may_continue)(void); /* Called each second. False ends the run with SIGTERM. */
 };
