@@ -20,8 +20,9 @@ enum {
 
 struct mu_arena_block {
     struct mu_arena_block *next;
-    size_t size;
+    size_t size; /* The part of 'data' that has been cleared. */
     size_t used;
+    uint32_t uncleared; /* The bytes after that part. */
     bool is_child; /* 'data' is a struct mu_arena. */
     alignas(max_align_t) unsigned char data[];
 };
@@ -33,6 +34,23 @@ mu_arena_init(struct mu_arena *arena, size_t size_max)
     arena->block = NULL;
     arena->used = 0;
     arena->size_max = size_max;
+}
+
+/* Clears more of 'block', so that 'bytes' fit at 'start'. Returns false if they cannot fit. */
+static bool
+block_extend(struct mu_arena_block *block, size_t start, size_t bytes)
+{
+    size_t step;
+
+    if (bytes > BLOCK_SIZE_MIN || start + bytes > block->size + block->uncleared) {
+        return false;
+    }
+    step = start + bytes - block->size + BLOCK_SIZE_FIRST;
+    step = step < block->uncleared ? step : block->uncleared;
+    memset(block->data + block->size, 0, step);
+    block->size += step;
+    block->uncleared -= (uint32_t)step;
+    return true;
 }
 
 /* Large arenas grow in larger steps, so that the number of blocks stays small
@@ -51,6 +69,16 @@ block_add(struct mu_arena *arena, size_t bytes)
     }
     if (bytes > size) {
         size = bytes;
+    }
+    /* Clearing touches every page, and after a fork each costs a fault. Most arenas end early in
+     * their second block, so that block is cleared as it fills. */
+    if (size == BLOCK_SIZE_MIN && arena->used < BLOCK_SIZE_MIN) {
+        block = malloc(sizeof(*block) + size);
+        mu_assert(block);
+        *block = (struct mu_arena_block){.next = arena->block, .uncleared = BLOCK_SIZE_MIN};
+        (void)block_extend(block, 0, bytes);
+        arena->block = block;
+        return block;
     }
     block = calloc(1, sizeof(*block) + slack + size);
     mu_assert(block);
@@ -78,7 +106,8 @@ mu_arena_alloc(struct mu_arena *arena, size_t count, size_t size, size_t align)
     mu_assert(bytes <= arena->size_max - arena->used);
 
     start = block ? (block->used + align - 1) & ~(align - 1) : 0;
-    if (!block || start > block->size || bytes > block->size - start) {
+    if (!block || ((start > block->size || bytes > block->size - start) &&
+                   !block_extend(block, start, bytes))) {
         block = block_add(arena, bytes);
         start = block->used;
     }
