@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <sys/mman.h>
 #include <sys/queue.h>
 #include <sys/wait.h>
@@ -51,6 +52,7 @@ struct batch {
     pid_t pid; /* 0: not started. */
     int pid_fd;
     int result_fd;
+    int done_fd; /* An eventfd by which the worker of a change announces its results, or -1. */
 };
 
 /* The start of a file of results: the offsets of the tasks that count. */
@@ -160,17 +162,25 @@ mu_api_worker_find_results_mapping(const struct mu_api *api, const char *text)
 /* ---- One worker ----------------------------------------------------------------------- */
 
 static void
+watch_close(const struct batch *batch, int *fd)
+{
+    if (*fd >= 0) {
+        mu_loop_fd_remove(batch->api->host.loop, *fd);
+        (void)close(*fd);
+    }
+    *fd = -1;
+}
+
+static void
 batch_close(struct batch *batch)
 {
-    if (batch->pid_fd >= 0) {
-        mu_loop_fd_remove(batch->api->host.loop, batch->pid_fd);
-        (void)close(batch->pid_fd);
-    }
+    watch_close(batch, &batch->pid_fd);
+    watch_close(batch, &batch->done_fd);
     if (batch->result_fd >= 0) {
         (void)close(batch->result_fd);
     }
     batch->pid = 0;
-    batch->pid_fd = batch->result_fd = -1;
+    batch->result_fd = -1;
 }
 
 static void
@@ -235,6 +245,33 @@ is_authorization_revocable(const struct batch *batch)
     return batch->work == MU_API_WORK_CHANGE && batch->uid != 0;
 }
 
+static bool
+is_authorization_outdated(const struct batch *batch)
+{
+    return is_authorization_revocable(batch) && batch->config_index != config_index_get(batch->api);
+}
+
+/* The kernel reports an exit only after it has freed the worker's memory, which a change need not
+ * wait for. The batch then remains as a cancelled one. on_worker_exit() handles all other cases. */
+static void
+on_worker_done(void *user, int fd, int events)
+{
+    struct batch *batch = user;
+    const struct range range = range_read(batch->result_fd);
+    const uint64_t client = batch->client;
+
+    (void)fd;
+    (void)events;
+    watch_close(batch, &batch->done_fd);
+    if (range.end == 0 || batch->is_orphan || is_authorization_outdated(batch)) {
+        return;
+    }
+    batch->client = 0;
+    if (!results_apply(batch->api, batch->result_fd, range)) {
+        batch->client = client;
+    }
+}
+
 static void
 on_worker_exit(void *user, int fd, int events)
 {
@@ -255,8 +292,7 @@ on_worker_exit(void *user, int fd, int events)
         mu_log(MU_TRACE_WARNING, "the review of a change by uid %u did not finish: %s", batch->uid,
                WIFSIGNALED(status) ? strsignal(WTERMSIG(status)) : "its process failed");
     }
-    if (batch->client && range.end > 0 && is_authorization_revocable(batch) &&
-        batch->config_index != config_index_get(api)) {
+    if (batch->client && range.end > 0 && is_authorization_outdated(batch)) {
         if (!mu_instant_is_due(batch->deadline, mu_clock_now())) {
             batch_close(batch);
             batch->is_resumed = false;
@@ -295,7 +331,27 @@ worker_run(const struct batch *batch)
     api->workers->range.end = padded_size(sizeof(struct range));
     batch_run(batch);
     mu_api_worker_set_fallback(api); /* The final results replace any earlier fallback. */
+    if (batch->done_fd >= 0) {
+        (void)eventfd_write(STDIN_FILENO, 1);
+    }
     _exit(EXIT_SUCCESS);
+}
+
+/* Returns 'done_fd', which the worker gets in place of its unused standard input; or 0. */
+static int
+done_fd_open(struct batch *batch)
+{
+    const int fd = batch->work == MU_API_WORK_CHANGE ? eventfd(0, EFD_CLOEXEC) : -1;
+
+    if (fd < 0) {
+        return 0;
+    }
+    if (mu_loop_fd_add(batch->api->host.loop, fd, POLLIN, on_worker_done, batch) < 0) {
+        (void)close(fd);
+        return 0;
+    }
+    batch->done_fd = fd;
+    return fd;
 }
 
 static bool
@@ -309,10 +365,11 @@ worker_fork(struct batch *batch)
     /* A replay for the time in the response must show what the worker sees. */
     (void)mu_api_sight_facts(batch->api);
     mu_api_recorded_record_status(batch->api);
-    batch->pid = mu_spawn_fork_confined(
-        (struct mu_spawn_worker){.name = "muster-request",
-                                 .timeout_s = RUN_SECONDS_MAX,
-                                 .options = {.resets_signals = true, .kept_fd = batch->result_fd}});
+    batch->pid = mu_spawn_fork_confined((struct mu_spawn_worker){
+        .name = "muster-request",
+        .timeout_s = RUN_SECONDS_MAX,
+        .options = {
+            .resets_signals = true, .stdin_fd = done_fd_open(batch), .kept_fd = batch->result_fd}});
     if (batch->pid == 0) {
         worker_run(batch);
     }
@@ -420,7 +477,8 @@ batch_new(struct mu_api *api, uint64_t client, enum mu_api_work work)
                             .is_resumed = api->job_search && work != MU_API_WORK_OUTPUT,
                             .deadline = mu_instant_after(mu_clock_now(), WAIT_MS_MAX),
                             .pid_fd = -1,
-                            .result_fd = -1};
+                            .result_fd = -1,
+                            .done_fd = -1};
     mu_arena_init(&batch->arena, ARENA_SIZE_MAX);
     return batch;
 }
