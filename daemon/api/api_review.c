@@ -193,6 +193,23 @@ fallback_set(const struct run *run)
     }
 }
 
+/* No node knows the watchdog settings of the others, so only a node with a watchdog can refuse. */
+static void
+slow_trial_report(struct mu_review *review)
+{
+    const char *message = mu_text_make(
+        review->arena,
+        "the trial of this configuration has exceeded %d s of CPU time, so planning can be suspended if the coordinator has a watchdog in muster.conf",
+        MU_REVIEW_WATCHDOG_CPU_SECONDS_MAX);
+
+    *mu_vec_add(review->arena, &review->findings) = (struct mu_review_finding){
+        .diagnostic = {.code = MU_CODE_LIMIT,
+                       .severity = MU_SEVERITY_WARNING,
+                       .message = message,
+                       .remedies.advice = "use fewer instances or constraints"},
+        .action = MU_REVIEW_WARN};
+}
+
 void
 mu_api_review_run(struct mu_api *api, const struct mu_api_proposal *proposal)
 {
@@ -207,6 +224,7 @@ mu_api_review_run(struct mu_api *api, const struct mu_api_proposal *proposal)
     const bool is_watched =
         api->host.agent_host && api->host.agent_host(api->host.context)->has_watchdog;
     const clock_t started = clock();
+    bool is_slow;
     int rc = mu_review_json_read_options(proposal->call->request, &run.review.options, &err);
 
     if (rc == 0 && mu_api_worker_is_inside(api)) {
@@ -222,10 +240,14 @@ mu_api_review_run(struct mu_api *api, const struct mu_api_proposal *proposal)
         return;
     }
     mu_review_run_stage(&run.review);
-    if (is_watched && run.review.subject == MU_REVIEW_CONFIG &&
-        clock() - started > MU_REVIEW_WATCHDOG_CPU_SECONDS_MAX * CLOCKS_PER_SEC) {
+    is_slow = run.review.subject == MU_REVIEW_CONFIG &&
+              clock() - started > MU_REVIEW_WATCHDOG_CPU_SECONDS_MAX * CLOCKS_PER_SEC;
+    if (is_slow && is_watched) {
         run.review.stage = MU_REVIEW_ESSENTIAL; /* It counts as unfinished. */
     } else {
+        if (is_slow) {
+            slow_trial_report(&run.review);
+        }
         fallback_set(&run);
         mu_review_run_stage(&run.review);
     }
