@@ -60,6 +60,32 @@ drop_retries(struct mu_arena *arena, const struct mu_plan_step *step)
     return mu_plan_without(arena, plan, causes);
 }
 
+/* The arrival of a remote node ends a plan, so a move that has waited for it is planned again. */
+static const struct mu_plan *
+drop_deferred_moves(struct mu_arena *arena, const struct mu_plan_step *step)
+{
+    const struct mu_plan *plan = step->plan;
+    const char **causes = mu_arena_new(arena, const char *, plan->actions_count + 1);
+    bool has_move = false;
+
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        const struct mu_action *action = &plan->actions[i];
+
+        for (uint32_t k = 0; k < action->after_count; k++) {
+            if (mu_plan_is_sparing(action, k) &&
+                mu_plan_chain_find_connected(step->snapshot, &plan->actions[action->after[k]])) {
+                causes[i] = "a remote node is being connected";
+                has_move = true;
+            }
+        }
+    }
+    if (!has_move) {
+        return plan;
+    }
+    mu_plan_propagate(plan, causes);
+    return mu_plan_without(arena, plan, causes);
+}
+
 static struct mu_plan_step
 plan_step(const struct builder *builder, const struct mu_snapshot *snapshot, unsigned flags)
 {
@@ -154,6 +180,7 @@ mu_plan_chain_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     bool has_next = true;
 
     while (has_next && chain->count < MU_PLAN_CHAIN_STEPS_MAX) {
+        step.plan = drop_deferred_moves(arena, &step);
         step.expected = drop_retries(arena, &step);
         chain->steps[chain->count++] = step;
         has_next = !mu_plan_is_empty(step.plan);

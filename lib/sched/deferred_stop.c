@@ -24,6 +24,7 @@ mu_deferred_stop_mark_displaced(struct mu_sched *sched)
 struct lookahead {
     bool is_urgent;                /* A stop for its own sake waits for it. */
     struct mu_sched_action *start; /* The one that waits for it most. */
+    bool is_needed; /* More than moves depend on it, also beyond the end of the search. */
 };
 
 struct deferral {
@@ -106,11 +107,16 @@ successors_scan(const struct deferral *deferral, const struct mu_sched_action *a
         if (!is_edge_active(edge)) {
             continue;
         }
+        next = &deferral->outlooks[edge->then->plan_id];
+        lookahead.is_needed |= next->is_needed || next->is_urgent;
         if (is_activation(edge->then)) {
+            lookahead.is_needed |= edge->then->verb == MU_VERB_PROMOTE ||
+                                   edge->then->resource->is_half_moved ||
+                                   edge->then->resource->is_stop_pending ||
+                                   is_service_down(deferral->sched, edge->then->resource);
             awaited_start_select(deferral, &lookahead, edge->then);
             continue;
         }
-        next = &deferral->outlooks[edge->then->plan_id];
         lookahead.is_urgent |= next->is_urgent;
         awaited_start_select(deferral, &lookahead, next->start);
     }
@@ -395,6 +401,44 @@ stop_defer_until_startable(struct deferral *deferral, struct mu_sched_action *do
     }
 }
 
+/* A lower score can stand for a fault, such as a lost network. A user's standby does not. */
+static bool
+is_unhurried_move(const struct mu_sched *sched, const struct mu_sched_action *down)
+{
+    const struct mu_sched_resource *resource = down->resource;
+    const struct mu_sched_node *node = &sched->nodes[down->node];
+
+    return resource->assigned != MU_STATE_NONE && resource->assigned != down->node &&
+           !node->is_standby_on_fail && !node->has_no_lease &&
+           (node->is_standby ||
+            (!resource->is_unwelcome &&
+             resource->scores[down->node] >= resource->scores[resource->assigned]));
+}
+
+/* A remote node that is being connected for the first time might be the better target. The plan
+ * that follows its arrival would move the resource again, or abort its live migration. */
+static void
+move_defer_until_connected(struct deferral *deferral, struct mu_sched_action *down)
+{
+    struct mu_sched *sched = deferral->sched;
+    const struct mu_sched_resource *resource = down->resource;
+
+    for (size_t i = 0; i < sched->awaited.count && is_unhurried_move(sched, down); i++) {
+        const uint32_t node = sched->awaited.items[i];
+        struct mu_sched_action *connect =
+            mu_action_find(sched->nodes[node].connection, mu_key(MU_VERB_START), MU_STATE_NONE);
+
+        if (connect && mu_action_has(connect, MU_FLAG_IN_PLAN) && !sched->nodes[node].is_standby &&
+            resource->scores[node] != MU_SCORE_ABSENT &&
+            resource->scores[node] >= resource->scores[resource->assigned] &&
+            mu_order_edge(sched, connect, down, MU_ORDER_SPARING)) {
+            deferral->is_found = true;
+            deferral->is_backward |= connect->plan_id > down->plan_id;
+            return; /* Its result causes a new plan, which considers the other nodes. */
+        }
+    }
+}
+
 /* Decides whether 'action' waits, and notes what that means for those before
  * it: to be called from the last action to the first. */
 static void
@@ -408,6 +452,9 @@ action_defer_if_possible(struct deferral *deferral, struct mu_sched_action *acti
         start = awaited_start_find(deferral, action, lookahead);
         lookahead->is_urgent |= !start;
         start = start && follows_leaving_dependency(deferral, action) ? NULL : start;
+        if (start && !lookahead->is_needed && !mu_state_clone_of(action->resource)) {
+            move_defer_until_connected(deferral, action);
+        }
     } else if (is_pre_notification(action) && !lookahead->is_urgent) {
         start = lookahead->start;
     }

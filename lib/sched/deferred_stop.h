@@ -6,7 +6,8 @@
  *
  * The start on the new node might have to wait for fencing, a slow start or a probe. An earlier
  * stop would only add downtime, so the stop waits for everything that the start waits for. The same
- * applies to a demote before a promote, and to live migrations.
+ * applies to a demote before a promote, and to live migrations. A move for a standby or for balance
+ * also waits for the first attempt to connect a remote node that could be its target.
  *
  * A stop is not deferred if the resource has failed or is disabled, must leave and has no target,
  * its node is shutting down, its colocation primary has left, or it blocks the start of a more
