@@ -319,6 +319,30 @@ add_possible(const struct mu_review_outcome *outcome, uint32_t primitive, mu_dis
     }
 }
 
+static bool
+is_listed_for_any_node(const mu_disruptions *list, const char *resource)
+{
+    return MU_ANY(one, list->items, list->count,
+                  !one->node && mu_text_equal(one->resource, resource));
+}
+
+/* Each new plan can repeat the uncertain demotes of a removed clone. */
+static void
+add_repeated_demotes(struct mu_arena *arena, mu_disruptions *list)
+{
+    const size_t planned = list->count;
+
+    for (size_t i = 0; i < planned; i++) {
+        struct mu_disruption one = list->items[i];
+
+        if (one.kind == MU_DISRUPTION_DEMOTE && one.is_possible &&
+            one.primitive == MU_CONFIG_NONE && !is_listed_for_any_node(list, one.resource)) {
+            one.node = NULL;
+            *mu_vec_add(arena, list) = one;
+        }
+    }
+}
+
 mu_disruptions
 mu_outcome_list_disruptions(struct mu_review_outcome *outcome)
 {
@@ -332,6 +356,7 @@ mu_outcome_list_disruptions(struct mu_review_outcome *outcome)
     for (uint32_t i = 0; i < chain->count; i++) {
         add_disruptions(outcome->arena, &race, &chain->steps[i], &list);
     }
+    add_repeated_demotes(outcome->arena, &list);
     for (uint32_t i = 0; i < outcome->after->config->resources_count; i++) {
         if (race.is_undecided[i]) {
             add_possible(outcome, i, &list);

@@ -51,10 +51,35 @@ has_score(struct mu_arena *arena, const struct mu_status_node *node, const char 
     return mu_lookup_transient(node, mu_text_make(arena, "master-%s", resource)) != NULL;
 }
 
-/* The probe after a cleanup can set the promotion score that a running instance lacks. */
+static bool
+is_scored_anywhere(struct mu_arena *arena, const struct mu_status *status, const char *resource)
+{
+    const char *name = mu_text_make(arena, "master-%s", resource);
+
+    return MU_ANY(node, status->nodes, status->nodes_count, mu_lookup_transient(node, name));
+}
+
+static bool
+has_primary(const struct mu_plan *plan, uint32_t primitive)
+{
+    return MU_ANY(one, plan->after, plan->after_count,
+                  one->primitive == primitive && one->role == MU_ROLE_PROMOTED);
+}
+
+static bool
+awaits_primary(const struct mu_plan *plan, uint32_t primitive)
+{
+    return !has_primary(plan, primitive) &&
+           MU_ANY(one, plan->after, plan->after_count,
+                  one->primitive == primitive && one->role == MU_ROLE_UNPROMOTED &&
+                      one->is_managed);
+}
+
+/* The probe after a cleanup can set the promotion score that a running instance lacks. So can
+ * any monitor, which is expected of a clone that has no primary. */
 static bool
 is_scored_by_probe(struct mu_arena *arena, const struct mu_snapshot *applied,
-                   const struct mu_plan_placement *one)
+                   const struct mu_plan *plan, const struct mu_plan_placement *one)
 {
     const struct mu_status_node *node;
 
@@ -63,8 +88,38 @@ is_scored_by_probe(struct mu_arena *arena, const struct mu_snapshot *applied,
     }
     node = &applied->status->nodes[one->node];
     return !has_score(arena, node, one->resource) &&
-           !MU_ANY(known, node->resources, node->resources_count,
-                   mu_text_equal(known->id, one->resource));
+           (awaits_primary(plan, one->primitive) ||
+            !MU_ANY(known, node->resources, node->resources_count,
+                    mu_text_equal(known->id, one->resource)));
+}
+
+/* A new monitor can set a missing score, unless the clone is promoted without any scores. */
+static bool
+is_scored_by_monitor(struct mu_arena *arena, const struct mu_plan_step *step,
+                     const struct mu_action *action)
+{
+    const struct mu_snapshot *snapshot = step->snapshot;
+    const struct mu_status *status = snapshot->status;
+
+    if (action->kind != MU_ACTION_RESOURCE || action->task != MU_TASK_MONITOR ||
+        action->op.interval_ms == 0 || action->primitive == MU_PLAN_NONE ||
+        !mu_params_is_promotable(snapshot->config, action->primitive, snapshot->now_ms) ||
+        has_score(arena, &status->nodes[action->node], action->op.resource)) {
+        return false;
+    }
+    return !has_primary(step->plan, action->primitive) ||
+           is_scored_anywhere(arena, status, action->op.resource);
+}
+
+/* A removed clone has one role on all nodes, so each plan demotes all instances or none. */
+static bool
+is_shared_demote(const struct mu_plan *plan, const struct mu_action *action)
+{
+    return action->kind == MU_ACTION_RESOURCE && action->task == MU_TASK_DEMOTE &&
+           action->primitive == MU_PLAN_NONE &&
+           MU_ANY(one, plan->actions, plan->actions_count,
+                  one != action && one->task == MU_TASK_DEMOTE &&
+                      mu_text_equal_or_null(one->op.resource, action->op.resource));
 }
 
 /* An agent sets its promotion score when it starts, and removes it when it stops. */
@@ -82,6 +137,16 @@ changes_score(struct mu_arena *arena, const struct mu_snapshot *snapshot,
            mu_params_is_promotable(snapshot->config, action->primitive, snapshot->now_ms);
 }
 
+/* The stops of the resource itself follow all of its demotes. */
+static bool
+changes_other_score(struct mu_arena *arena, const struct mu_plan_step *step,
+                    const struct mu_action *demote)
+{
+    return MU_ANY(one, step->plan->actions, step->plan->actions_count,
+                  !mu_text_equal_or_null(one->op.resource, demote->op.resource) &&
+                      changes_score(arena, step->snapshot, one));
+}
+
 static bool
 is_interrupted(struct mu_arena *arena, const struct mu_plan_step *step)
 {
@@ -94,6 +159,11 @@ is_interrupted(struct mu_arena *arena, const struct mu_plan_step *step)
         MU_ANY(one, plan->actions, plan->actions_count, changes_score(arena, step->snapshot, one));
 
     return plan != step->plan ||
+           MU_ANY(one, plan->actions, plan->actions_count,
+                  is_scored_by_monitor(arena, step, one) ||
+                      (is_shared_demote(plan, one) &&
+                       (event || outlasts_move(config, &overrides, one) ||
+                        changes_other_score(arena, step, one)))) ||
            MU_ANY(one, plan->actions, plan->actions_count,
                   places_resource(one) && (has_new_score || (event && one != event) ||
                                            outlasts_move(config, &overrides, one)));
@@ -134,7 +204,8 @@ mark_step(struct search *search, const struct mu_plan_step *step)
     const struct mu_plan *plan = step->plan;
 
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        if (places_resource(&plan->actions[i])) {
+        if (places_resource(&plan->actions[i]) ||
+            is_scored_by_monitor(search->arena, step, &plan->actions[i])) {
             (void)mark(search, plan->actions[i].primitive);
         }
     }
@@ -189,8 +260,8 @@ mu_race_find(struct mu_arena *arena, const struct mu_plan_chain *chain,
     const struct mu_plan_step *last = &chain->steps[chain->count - 1];
     const struct mu_config *config = chain->steps[0].snapshot->config;
     const struct mu_plan *plan = chain->steps[0].plan;
-    const bool has_probe =
-        MU_ANY(one, plan->before, plan->before_count, is_scored_by_probe(arena, applied, one));
+    const bool has_probe = MU_ANY(one, plan->before, plan->before_count,
+                                  is_scored_by_probe(arena, applied, plan, one));
     struct search search = {.arena = arena, .config = config};
     struct mu_race race = {.is_undecided = mu_arena_new(arena, bool, config->resources_count + 1)};
 
@@ -210,7 +281,7 @@ mu_race_find(struct mu_arena *arena, const struct mu_plan_chain *chain,
         }
     }
     for (uint32_t i = 0; i < plan->before_count; i++) {
-        if (is_scored_by_probe(arena, applied, &plan->before[i])) {
+        if (is_scored_by_probe(arena, applied, plan, &plan->before[i])) {
             (void)mark(&search, plan->before[i].primitive);
         }
     }
@@ -250,6 +321,9 @@ mu_race_is_certain(const struct mu_race *race, const struct mu_plan_step *step,
 {
     const struct mu_plan *plan = step->plan;
 
+    if (race->first && step >= race->first && is_shared_demote(step->expected, action)) {
+        return false;
+    }
     if (action->primitive == MU_PLAN_NONE || !race->is_undecided[action->primitive] ||
         step < race->first) {
         return true;

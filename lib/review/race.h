@@ -10,6 +10,7 @@
  *
  * A resource is undecided if it is being placed then, if its best nodes have equal scores, or if it
  * is tied to an undecided one. This is an upper bound, because the orders are too many to try.
+ * The demotes of a removed clone are uncertain too.
  *
  * Invariant: every other resource has the disruptions of the chain in any order of results. */
 
