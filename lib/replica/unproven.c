@@ -21,6 +21,9 @@
 /* A resource that starts within this time costs no write to disk. */
 static const int64_t STORE_DELAY_MS = 2000;
 
+/* A resource whose monitor has succeeded for this long is in service, whoever has started it. */
+static const int64_t PROBATION_MS = 3600000;
+
 static uint64_t
 key_make(const char *resource, struct mu_agent_spec agent)
 {
@@ -306,17 +309,18 @@ was_fenced_for(const struct mu_state *state, uint32_t node_id, const struct mu_s
                           key_make(entry->op.resource, entry->agent));
 }
 
-/* A block would also stop the instances that the cluster has started on other nodes. */
+/* A block would end the service on the nodes where the agent works. A resource that is found twice
+ * might just have been stopped there. */
 static bool
-is_serving_clone(const struct mu_state *state, uint32_t primitive, const char *id)
+works_on_any_node(const struct mu_state *state, const char *id)
 {
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_history *last =
             mu_evidence_find_last_op(state, state->nodes[i].id, id);
 
-        if (last && shows_running(last) &&
-            (!mu_text_equal(last->op.name, "monitor") || last->rc == MU_RC_PROMOTED)) {
-            return mu_intent_is_multi_instance(state->config, primitive);
+        if (last && (mu_text_equal(last->op.name, "monitor") ? last->rc == MU_RC_PROMOTED
+                                                             : !mu_evidence_is_failure(last))) {
+            return true;
         }
     }
     return false;
@@ -333,7 +337,7 @@ has_survived_fencing(const struct mu_state *state, const struct mu_state_history
     return last && mu_text_equal(last->op.name, "monitor") && shows_running(last) &&
            !mu_evidence_needs_probe(state, last) && !mu_evidence_has_former_agent(state, stop) &&
            index != MU_CONFIG_NONE && can_be_blocked(&state->config->resources[index]) &&
-           was_fenced_for(state, stop->node_id, stop) && !is_serving_clone(state, index, id);
+           was_fenced_for(state, stop->node_id, stop) && !works_on_any_node(state, id);
 }
 
 /* The disks get such a row only with a block. */
@@ -551,6 +555,18 @@ repeats_probe(const struct mu_state *state, const struct mu_state_history *entry
            last->rc != MU_RC_NOT_RUNNING && !mu_names_is_among(last->op.name, "start migrate_from");
 }
 
+/* Returns whether this monitor has seen the end of what a probe had found running. */
+static bool
+contradicts_probe(const struct mu_state *state, const struct mu_state_history *entry)
+{
+    const struct mu_state_history *last =
+        mu_evidence_find_last_op(state, entry->node_id, entry->op.resource);
+
+    return entry->status == MU_OP_STATUS_DONE && entry->rc == MU_RC_NOT_RUNNING && last &&
+           mu_text_equal(last->op.name, "monitor") && shows_running(last) &&
+           !mu_evidence_is_presumed(state, last) && !mu_evidence_has_former_agent(state, last);
+}
+
 static bool
 is_proof(const struct mu_state *state, const struct mu_state_history *entry)
 {
@@ -564,7 +580,7 @@ is_proof(const struct mu_state *state, const struct mu_state_history *entry)
                                  has_earlier_monitor(state, id)));
     }
     if ((needs_start || !is_packaged(entry)) && repeats_probe(state, entry)) {
-        return false;
+        return !needs_start && contradicts_probe(state, entry);
     }
     return shows_running(entry) && !awaits_monitor(state, entry) &&
            !may_be_found_twice(state, entry);
@@ -592,9 +608,39 @@ mu_unproven_check_proof(struct mu_apply *apply, const struct mu_state_history *e
     }
 }
 
+static bool
+has_block(const struct mu_state_unproven *list, uint64_t key)
+{
+    return MU_ANY(block, list->blocks, list->blocks_count, block->key == key);
+}
+
+/* A monitor reports only changes, so no result marks the end of the probation. */
+static void
+probations_end(struct mu_state *state, const struct mu_state_node_history *history)
+{
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
+        const struct mu_state_new_agent *agent;
+
+        if (row->slot != MU_SLOT_RECURRING || state->wall_ms - row->changed_ms < PROBATION_MS ||
+            !shows_running(row) || !repeats_probe(state, row)) {
+            continue;
+        }
+        agent = agent_find(state, row->op.resource, row->agent);
+        if (agent && !has_block(&state->unproven, agent->key) && !was_fenced_for(state, 0, row) &&
+            !may_be_found_twice(state, row)) {
+            key_remove(&state->unproven, agent->key);
+            state->unproven.serial++;
+        }
+    }
+}
+
 void
 mu_unproven_on_tick(struct mu_state *state)
 {
+    for (uint32_t i = 0; state->unproven.agents_count > 0 && i < state->nodes_count; i++) {
+        probations_end(state, mu_state_node_history(state, state->nodes[i].id));
+    }
     for (uint32_t i = 0; i < state->unproven.agents_count; i++) {
         struct mu_state_new_agent *agent = &state->unproven.agents[i];
 
@@ -619,12 +665,6 @@ mu_unproven_on_view(struct mu_state *state)
     if (!is_supported) {
         state->unproven = (struct mu_state_unproven){0};
     }
-}
-
-static bool
-has_block(const struct mu_state_unproven *list, uint64_t key)
-{
-    return MU_ANY(block, list->blocks, list->blocks_count, block->key == key);
 }
 
 /* A quarter of the space is reserved for blocked resources, which would have every node fenced. */
