@@ -179,8 +179,9 @@ def entry(option: table.Option, details: Details) -> str:
         text += (".Bl -tag -width Ds\n"
                  + "".join(f".It Cm {value}\n{about}" for value, about in details.values.items())
                  + ".El\n")
-    if details.related != ["-"]:
-        text += f".Pp\nRelated:\n.Va {' , '.join(details.related)} .\n"
+    named = {name for line in text.splitlines() if line.startswith(".Va ") for name in line.split()}
+    if related := [name for name in details.related if name not in named | {"-"}]:
+        text += f".Pp\nRelated:\n.Va {' , '.join(related)} .\n"
     return text.replace("%s", "ACTION")
 
 
