@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "explain/annotate.h"
+#include "model/failure_mark.h"
 #include "model/lookup.h"
 #include "model/params.h"
 #include "sched/inject_plan.h"
@@ -147,6 +148,25 @@ changes_other_score(struct mu_arena *arena, const struct mu_plan_step *step,
                       changes_score(arena, step->snapshot, one));
 }
 
+/* Only a new plan continues after a former agent, a cleared history or a failure with a back-off.
+ */
+static bool
+needs_next_plan(const struct mu_plan_step *step, const struct mu_action *action)
+{
+    const struct mu_config *config = step->snapshot->config;
+
+    if (action->primitive == MU_PLAN_NONE) {
+        return false;
+    }
+    if (action->kind != MU_ACTION_RESOURCE || action->task != MU_TASK_STOP) {
+        return action->task == MU_TASK_CLEAR_FAILCOUNT || action->task == MU_TASK_DELETE;
+    }
+    return !mu_text_equal_or_null(action->agent.type, config->resources[action->primitive].type) ||
+           (mu_failure_backoff_ms(config, action->primitive, step->snapshot->now_ms) > 0 &&
+            MU_ANY(one, step->plan->before, step->plan->before_count,
+                   one->primitive == action->primitive && one->is_failed));
+}
+
 static bool
 is_interrupted(struct mu_arena *arena, const struct mu_plan_step *step)
 {
@@ -155,6 +175,8 @@ is_interrupted(struct mu_arena *arena, const struct mu_plan_step *step)
     const struct mu_plan *plan = step->expected;
     const struct mu_action *event =
         MU_FIND(one, plan->actions, plan->actions_count, changes_nodes(one));
+    const struct mu_action *partial =
+        MU_FIND(one, plan->actions, plan->actions_count, needs_next_plan(step, one));
     const bool has_new_score =
         MU_ANY(one, plan->actions, plan->actions_count, changes_score(arena, step->snapshot, one));
 
@@ -166,6 +188,7 @@ is_interrupted(struct mu_arena *arena, const struct mu_plan_step *step)
                         changes_other_score(arena, step, one)))) ||
            MU_ANY(one, plan->actions, plan->actions_count,
                   places_resource(one) && (has_new_score || (event && one != event) ||
+                                           (partial && one->primitive != partial->primitive) ||
                                            outlasts_move(config, &overrides, one)));
 }
 
@@ -315,6 +338,16 @@ is_moved_away(const struct mu_plan_step *step, const struct mu_override *move,
                       one->node == target);
 }
 
+/* The failure of one copy marks all copies, but a later plan can keep the others. */
+static bool
+has_failed_there(const struct mu_plan *plan, const struct mu_plan_placement *place)
+{
+    return place->is_failed &&
+           !MU_ANY(one, plan->before, plan->before_count,
+                   one != place && mu_text_equal(one->resource, place->resource) &&
+                       mu_text_equal_or_null(one->instance, place->instance));
+}
+
 bool
 mu_race_is_certain(const struct mu_race *race, const struct mu_plan_step *step,
                    const struct mu_action *action)
@@ -336,6 +369,6 @@ mu_race_is_certain(const struct mu_race *race, const struct mu_plan_step *step,
            MU_ANY(one, race->overrides.items, race->overrides.count,
                   is_moved_away(step, one, action)) ||
            MU_ANY(one, plan->before, plan->before_count,
-                  one->node == action->node && (one->is_failed || one->is_disabled) &&
+                  one->node == action->node && (has_failed_there(plan, one) || one->is_disabled) &&
                       mu_text_equal(one->resource, action->op.resource));
 }
