@@ -109,18 +109,30 @@ class ReadOnlyDisk(LabTest):
         ring_id = "/var/lib/corosync/ringid_1"
 
         def is_in_memory():
-            return ring_id in lab.shell("node1", "cat /proc/mounts")
+            return lab.shell("node1", f"find {ring_id} -samefile /run/muster/ringid", check=False) != ""
 
         def read_sequence():
             return int(lab.shell("node1", f"od -An -tu8 {ring_id}") or 0)  # Empty during a write.
         before = read_sequence()
-        lab.shell("node1", "mount -o bind,ro /var/lib/corosync /var/lib/corosync")
+        # The mount of the file is an administrator's, and must stay.
+        lab.shell("node1", f"mount -t tmpfs disk /mnt && cp -p {ring_id} /mnt && "
+                           f"mount --bind /mnt /var/lib/corosync && mount --bind {ring_id} {ring_id} && "
+                           "until mount -o remount,ro /mnt; do sleep 0.1; done")
         lab.wait(is_in_memory, "the ring ID is kept in memory")
+
+        # A new daemon keeps the copy. Its report of a second fault shows that it has tested the disks.
+        lab.shell("node1", "ln /run/muster/ringid /run/muster/first")
+        lab.crash_daemon("node1")
+        lab.shell("node1", f"mount -o bind,ro {STATE} {STATE}")
+        lab.wait(lambda: f"{STATE} is read-only" in str(lab.muster_status("node1")), "a second fault")
+        lab.shell("node1", f"umount -l {STATE} && test {ring_id} -ef /run/muster/first")
+
         lab.halt("node3")
         lab.wait(lambda: read_sequence() > before, "Corosync has stored a new ring ID")
         lab.wait(lambda: lab.online("node1") == ["node1", "node2"], "node1 is still a member")
-        lab.shell("node1", "mount -o remount,bind,rw /var/lib/corosync")
+        lab.shell("node1", "mount -o remount,rw /mnt")
         lab.wait(lambda: not is_in_memory() and read_sequence() > before, "the ring ID is on disk")
+        self.assertIn(ring_id, lab.shell("node1", "cat /proc/mounts"))
 
 
 class Recovery(LabTest):

@@ -45,6 +45,7 @@ struct mu_disk_probe {
     int64_t age_s; /* Of the last test. */
     int64_t stalled_s;
     int64_t writes_count;
+    bool has_result;
     char fault[TEXT_SIZE];
 };
 
@@ -169,6 +170,7 @@ mu_disk_probe_poll(struct mu_disk_probe *probe, const char *corosync_directory)
         }
         return *probe->fault ? probe->fault : NULL;
     }
+    probe->has_result = *probe->directories[COROSYNC] != '\0';
     *probe->fault = '\0';
     if (probe->error) {
         set_fault(probe, describe_error(probe->error));
@@ -181,6 +183,12 @@ mu_disk_probe_poll(struct mu_disk_probe *probe, const char *corosync_directory)
         (void)mu_worker_submit(probe->worker, &probe->work);
     }
     return *probe->fault ? probe->fault : NULL;
+}
+
+bool
+mu_disk_probe_has_result(const struct mu_disk_probe *probe)
+{
+    return probe->has_result;
 }
 
 struct mu_disk_probe *

@@ -109,12 +109,14 @@ on_machine_poll(void *user)
     const char *directory = mu_field_text(keeper->local, "state_dir");
 
     keeper->disk_fault = mu_disk_probe_poll(keeper->probe, directory);
-    mu_ring_id_file_update(
-        keeper->ring_id_file,
-        &(struct mu_ring_id_file_status){.directory = directory,
-                                         .node_id = mu_core_get_node_id(keeper->config.core),
-                                         .ring_seq = keeper->ring_seq,
-                                         .has_disk_fault = keeper->disk_fault != NULL});
+    if (keeper->disk_fault || mu_disk_probe_has_result(keeper->probe)) {
+        mu_ring_id_file_update(
+            keeper->ring_id_file,
+            &(struct mu_ring_id_file_status){.directory = directory,
+                                             .node_id = mu_core_get_node_id(keeper->config.core),
+                                             .ring_seq = keeper->ring_seq,
+                                             .has_disk_fault = keeper->disk_fault != NULL});
+    }
     mu_loss_watch_poll(keeper->losses);
     if (mu_instant_is_due(keeper->retry, now)) {
         health_announce(keeper);

@@ -37,13 +37,15 @@ struct mu_ring_id_file {
     int logged_error; /* Only the event loop uses this. */
 };
 
+/* A mount of the administrator is another file. */
 static bool
-is_mounted(const char *path)
+is_copy_mounted(const struct mu_ring_id_file *file)
 {
-    struct statx status;
+    struct stat copy;
+    struct stat target;
 
-    return statx(AT_FDCWD, path, 0, 0, &status) == 0 &&
-           (status.stx_attributes & STATX_ATTR_MOUNT_ROOT);
+    return stat(file->copy_path, &copy) == 0 && stat(file->path, &target) == 0 &&
+           copy.st_dev == target.st_dev && copy.st_ino == target.st_ino;
 }
 
 static uint64_t
@@ -92,7 +94,7 @@ move_to_memory(struct mu_worker_item *work)
 {
     struct mu_ring_id_file *file = (struct mu_ring_id_file *)work;
 
-    file->error = is_mounted(file->path) ? 0 : mount_copy(file);
+    file->error = is_copy_mounted(file) ? 0 : mount_copy(file);
     file->location = file->error ? LOCATION_UNKNOWN : LOCATION_MEMORY;
 }
 
@@ -101,7 +103,7 @@ move_to_disk(struct mu_worker_item *work)
 {
     struct mu_ring_id_file *file = (struct mu_ring_id_file *)work;
 
-    if (is_mounted(file->path) && umount2(file->path, MNT_DETACH) == 0) {
+    if (is_copy_mounted(file) && umount2(file->path, MNT_DETACH) == 0) {
         const uint64_t seq = read_sequence(file->copy_path);
 
         /* Corosync might have stored a newer number already. */
