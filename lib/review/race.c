@@ -148,6 +148,35 @@ changes_other_score(struct mu_arena *arena, const struct mu_plan_step *step,
                       changes_score(arena, step->snapshot, one));
 }
 
+/* The failure of one copy marks all copies, but a later plan can keep the others. */
+static bool
+has_failed_there(const struct mu_plan *plan, const struct mu_plan_placement *place)
+{
+    return place->is_failed &&
+           !MU_ANY(one, plan->before, plan->before_count,
+                   one != place && mu_text_equal(one->resource, place->resource) &&
+                       mu_text_equal_or_null(one->instance, place->instance));
+}
+
+static bool
+stops_failed_copy(const struct mu_plan *plan, const struct mu_action *action)
+{
+    return action->kind == MU_ACTION_RESOURCE && action->task == MU_TASK_STOP &&
+           MU_ANY(one, plan->before, plan->before_count,
+                  one->primitive == action->primitive && one->is_failed &&
+                      !has_failed_there(plan, one));
+}
+
+/* As for the coordinator, a failure also counts after its recovery. */
+static bool
+has_failure(const struct mu_status_node *node, const char *resource)
+{
+    const struct mu_status_resource *history =
+        MU_FIND(one, node->resources, node->resources_count, mu_text_equal(one->id, resource));
+
+    return history && MU_ANY(op, history->ops, history->ops_count, op->is_failure);
+}
+
 /* Only a new plan continues after a former agent, a cleared history or a failure with a back-off.
  */
 static bool
@@ -163,8 +192,7 @@ needs_next_plan(const struct mu_plan_step *step, const struct mu_action *action)
     }
     return !mu_text_equal_or_null(action->agent.type, config->resources[action->primitive].type) ||
            (mu_failure_backoff_ms(config, action->primitive, step->snapshot->now_ms) > 0 &&
-            MU_ANY(one, step->plan->before, step->plan->before_count,
-                   one->primitive == action->primitive && one->is_failed));
+            has_failure(&step->snapshot->status->nodes[action->node], action->op.resource));
 }
 
 static bool
@@ -182,14 +210,16 @@ is_interrupted(struct mu_arena *arena, const struct mu_plan_step *step)
 
     return plan != step->plan ||
            MU_ANY(one, plan->actions, plan->actions_count,
-                  is_scored_by_monitor(arena, step, one) ||
+                  is_scored_by_monitor(arena, step, one) || stops_failed_copy(plan, one) ||
                       (is_shared_demote(plan, one) &&
                        (event || outlasts_move(config, &overrides, one) ||
                         changes_other_score(arena, step, one)))) ||
            MU_ANY(one, plan->actions, plan->actions_count,
-                  places_resource(one) && (has_new_score || (event && one != event) ||
-                                           (partial && one->primitive != partial->primitive) ||
-                                           outlasts_move(config, &overrides, one)));
+                  places_resource(one) &&
+                      (has_new_score || (event && one != event) ||
+                       plan->next_change_ms < step->snapshot->now_ms + one->timeout_ms ||
+                       (partial && one->primitive != partial->primitive) ||
+                       outlasts_move(config, &overrides, one)));
 }
 
 static bool
@@ -227,7 +257,7 @@ mark_step(struct search *search, const struct mu_plan_step *step)
     const struct mu_plan *plan = step->plan;
 
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        if (places_resource(&plan->actions[i]) ||
+        if (places_resource(&plan->actions[i]) || stops_failed_copy(plan, &plan->actions[i]) ||
             is_scored_by_monitor(search->arena, step, &plan->actions[i])) {
             (void)mark(search, plan->actions[i].primitive);
         }
@@ -336,16 +366,6 @@ is_moved_away(const struct mu_plan_step *step, const struct mu_override *move,
            MU_ANY(one, step->plan->actions, step->plan->actions_count,
                   places_resource(one) && one->primitive == action->primitive &&
                       one->node == target);
-}
-
-/* The failure of one copy marks all copies, but a later plan can keep the others. */
-static bool
-has_failed_there(const struct mu_plan *plan, const struct mu_plan_placement *place)
-{
-    return place->is_failed &&
-           !MU_ANY(one, plan->before, plan->before_count,
-                   one != place && mu_text_equal(one->resource, place->resource) &&
-                       mu_text_equal_or_null(one->instance, place->instance));
 }
 
 bool

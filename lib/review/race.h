@@ -5,9 +5,9 @@
 /* Race: finds the resources whose disruptions depend on how agents and machines answer.
  *
  * The cluster plans again in the middle of a plan when a remote node connects or is removed, a move
- * ends, an agent is replaced or changes its promotion score, or a recovery needs a second plan. It
- * does not wait for the running actions, which can take minutes, so the new plan depends on which
- * of them have finished.
+ * ends, a timer expires, an agent is replaced or changes its promotion score, or a recovery needs a
+ * second plan. It does not wait for the running actions, which can take minutes, so the new plan
+ * depends on which of them have finished.
  *
  * A resource is undecided if it is being placed then, if its best nodes have equal scores, or if it
  * is tied to an undecided one. This is an upper bound, because the orders are too many to try.
