@@ -89,6 +89,9 @@ UPGRADE = ("cp -a /usr/sbin/nginx /usr/sbin/nginx.new; mv /usr/sbin/nginx.new /u
 NEW_MASTER = 'test "$(readlink /proc/$(cat /run/nginx.pid)/exe)" = /usr/sbin/nginx'
 FILL = "fallocate -l 3G /disk/fill || true; ! head -c 64M /dev/zero >/disk/fill2"
 CONNECT = port("master ring up")
+# An earlier restart of D-Bus has disconnected networkd, on the plain machine too.
+RECONFIGURE = ("networkctl reconfigure eth0 ||"
+               " { systemctl restart systemd-networkd; sleep 1; networkctl reconfigure eth0; }")
 
 KINDS = [
     # Habits.
@@ -138,8 +141,8 @@ KINDS = [
     firewall("backend-unreachable", "tcp sport 8080 drop"),
     # The network.
     Kind("networkd-restart", "systemctl restart systemd-networkd", place=Place.ALL),
-    Kind("networkd-reconfigure", "networkctl reconfigure eth0", unit="slow"),
-    Kind("address-removed", "ip address delete $ADDRESS/24 dev eth0", "networkctl reconfigure eth0", hold_s=3),
+    Kind("networkd-reconfigure", RECONFIGURE, unit="slow"),
+    Kind("address-removed", "ip address delete $ADDRESS/24 dev eth0", RECONFIGURE, hold_s=3),
     Kind("link-flap", port("down"), CONNECT, hold_s=0.3),
     Kind("cable", port("down"), CONNECT, exemptions=CUT_OFF),
     Kind("cable-standby", port("down"), CONNECT, Place.STANDBY, exemptions=CUT_OFF),
