@@ -195,8 +195,21 @@ needs_next_plan(const struct mu_plan_step *step, const struct mu_action *action)
             has_failure(&step->snapshot->status->nodes[action->node], action->op.resource));
 }
 
+/* If the next plan would take a resource away again, an earlier one does not put it there. */
 static bool
-is_interrupted(struct mu_arena *arena, const struct mu_plan_step *step)
+is_detour(const struct mu_plan_chain *chain, const struct mu_plan_step *step,
+          const struct mu_action *placement)
+{
+    const struct mu_plan *next = step + 1 < chain->steps + chain->count ? step[1].plan : NULL;
+
+    return next && MU_ANY(one, next->actions, next->actions_count,
+                          one->kind == MU_ACTION_RESOURCE && one->task == MU_TASK_STOP &&
+                              one->primitive == placement->primitive);
+}
+
+static bool
+is_interrupted(struct mu_arena *arena, const struct mu_plan_chain *chain,
+               const struct mu_plan_step *step)
 {
     const struct mu_config *config = step->snapshot->config;
     const struct mu_overrides overrides = mu_override_list(arena, config);
@@ -218,7 +231,8 @@ is_interrupted(struct mu_arena *arena, const struct mu_plan_step *step)
                   places_resource(one) &&
                       (has_new_score || (event && one != event) ||
                        plan->next_change_ms < step->snapshot->now_ms + one->timeout_ms ||
-                       (partial && one->primitive != partial->primitive) ||
+                       (partial &&
+                        (one->primitive != partial->primitive || is_detour(chain, step, one))) ||
                        outlasts_move(config, &overrides, one)));
 }
 
@@ -320,7 +334,7 @@ mu_race_find(struct mu_arena *arena, const struct mu_plan_chain *chain,
 
     /* The chain has a due retry at its end, but the cluster runs it beside the other actions. */
     race.first = MU_FIND(step, chain->steps, chain->count,
-                         chain->has_due_retry || has_probe || is_interrupted(arena, step));
+                         chain->has_due_retry || has_probe || is_interrupted(arena, chain, step));
     if (!race.first) {
         return race;
     }
