@@ -114,6 +114,24 @@ class SmallNode(Jobs):
     def make_lab(cls):
         return Lab(1, "--memory", "500")
 
+    def are_counters_current(self):
+        """The kernel's memory.stat can lag behind the usage by seconds, and the limit follows it."""
+        for group in ".", "$(find . -name muster-jobs)":
+            lines = self.lab.shell(
+                "node1", f"cd /sys/fs/cgroup; cd memory; cd {group} && cat memory.stat && grep -H ."
+                " memory.current memory.usage_in_bytes memory.kmem.usage_in_bytes", check=False)
+            values = dict(line.replace(":", " ").split() for line in lines.splitlines())
+            usage, *parts = (int(values.get(v2, values.get(v1, 0))) for v2, v1 in (
+                ("memory.current", "memory.usage_in_bytes"), ("anon", "total_rss"),
+                ("file", "total_cache"), ("kernel", "memory.kmem.usage_in_bytes")))
+            if abs(usage - sum(parts)) > 8 << 20:
+                return False
+        return True
+
+    def finish(self, *words):
+        self.lab.wait(self.are_counters_current, "the kernel has updated its memory statistics")
+        return super().finish(*words)
+
     def test_jobs_share_the_memory_that_services_leave(self):
         def allocate(mib):
             return self.finish("--", "sh", "-c", f"dd if=/dev/zero of=/dev/null bs={mib}M count=1; true")
