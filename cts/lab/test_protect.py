@@ -155,6 +155,7 @@ class Protect(unittest.TestCase):
         process = "systemctl show linked -p MainPID,Restart,UnitFileState"
         before = self.one.run(f"systemctl enable --now /opt/linked.service; {process}")
         self.one.run("muster configure op_defaults timeout=60s")
+        self.assertIn("stop timeout=1800s", self.one.run(f"{PROTECT} test-slow --dry-run"))
         self.refused(f"{PROTECT} linked", "--force to exclude")
         self.assertIn("linked-unfit-node2", self.one.run(f"{PROTECT} linked --force"))
         self.assertIn("stop timeout=13s", self.one.run("muster configure show linked-service"))
@@ -169,7 +170,7 @@ class Protect(unittest.TestCase):
     def test_5_units_that_escape_or_cut_off(self):
         self.one.run("systemctl enable db@one; systemctl start db;"
                      " systemctl start --no-block recovers")
-        for unit, reason in (("db@one", '"db.service" depends on'), ("endless", "never kills"),
+        for unit, reason in (("db@one", '"db.service" depends on'), ("endless", "waits 30 minutes"),
                              ("db@two", '"db.service" depends on'), ("db", "only groups"),
                              ("recovers", "starting or stopping"),
                              ("uplink", "sets up the network"), ("ifup@eth9", "every node needs")):

@@ -147,6 +147,21 @@ class Systemd(unittest.TestCase):
             concurrent.futures.wait([results], timeout=5)
         self.assertEqual(results.result()["test-gated stop"], (0, 0, ""))
 
+    def test_a_default_timeout_lasts_while_systemd_runs_the_stop(self):
+        """By TimeoutStopSec alone, each stop would get at most 16 s."""
+        units = {
+            "unlimited": "TimeoutStopSec=infinity\nExecStop=/bin/sleep 17\n",
+            "extends": "TimeoutStopSec=3\nNotifyAccess=all\nExecStop=/bin/sh -c "
+                       "'systemd-notify EXTEND_TIMEOUT_USEC=60000000; sleep 17'\n",
+            "stepwise": "TimeoutStopSec=3\n" + "ExecStop=/bin/sleep 1\nExecStopPost=/bin/sleep 1\n" * 9}
+        for name, text in units.items():
+            self.machine.write(f"etc/systemd/system/{name}.service",
+                               f"[Service]\nExecStart=/bin/sleep 100000\n{text}")
+        self.machine.run(f"systemctl daemon-reload && systemctl start {' '.join(units)}")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            for name, results in zip(units, pool.map(self.units, (f"{one}:open-stop" for one in units))):
+                self.assertEqual(results, {f"{name} stop": (0, 0, "")})
+
     def test_remaining_processes_get_the_timeout_of_the_unit(self):
         self.machine.run("systemd-run -u flushes -p KillMode=none sh -c "
                          "'trap : TERM; sleep 70005; until sleep 4; do :; done; touch /run/flushed'")

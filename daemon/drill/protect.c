@@ -91,6 +91,19 @@ unit_has_state(struct step *step, const char *verb, const char *unit, const char
            mu_text_equal(line, state);
 }
 
+/* systemd applies a timeout to each command anew, and a service that notifies can extend it. */
+static bool
+can_exceed_timeouts(const json_t *all)
+{
+    static const char *const extras[] = {"ExecCondition", "ExecStartPre", "ExecStartPost",
+                                         "ExecStopPost"};
+
+    return !mu_drill_field_equals(all, "NotifyAccess", "none") ||
+           strchr(mu_drill_get_text(all, "ExecStart"), '\n') ||
+           strchr(mu_drill_get_text(all, "ExecStop"), '\n') ||
+           MU_ANY(name, extras, MU_COUNT(extras), *mu_drill_get_text(all, *name) != '\0');
+}
+
 /* Returns the properties that the command needs as a new object, or null after a failure. */
 static json_t *
 properties_read(struct step *step)
@@ -116,6 +129,7 @@ properties_read(struct step *step)
     for (const char *name; (name = strsep(&names, " "));) {
         mu_drill_set_text(properties, name, mu_drill_get_text(all, name));
     }
+    mu_field_set(properties, "can_exceed_timeouts", json_boolean(can_exceed_timeouts(all)));
     return properties;
 }
 

@@ -31,6 +31,8 @@ enum {
     PATH_SIZE = 512,
     JOB_POLL_MS = 5000,  /* The signal for the end of a job can get lost in a daemon-reexec. */
     EXIT_POLL_MS = 50,
+    SILENCE_MS = 90000, /* systemd does not answer during a reload, whose generators get this long. */
+    KILL_POLLS_MAX = 3, /* A process that survives SIGKILL for so many job polls is stuck. */
     DAEMON_AGE_MS = 10000, /* A younger process might only be finishing the start. */
 };
 
@@ -100,6 +102,8 @@ struct mu_agent_systemd_op {
     struct mu_instant begun;
     int64_t timeout_ms;
     bool is_timeout_open;
+    int64_t extended_ms;        /* The timeout that the progress of the job justifies. */
+    unsigned kill_polls_count;  /* Job polls that found systemd waiting after SIGKILL. */
     int64_t empty_wall_ms;      /* The activation that was found without a process. */
     int last_signal;            /* Sent to the remaining processes; 0: none. */
     bool is_exclusive;
@@ -923,6 +927,24 @@ job_await(struct mu_agent_systemd_op *op)
     }
 }
 
+/* The settings of a unit do not tell how long its job may take: a timeout applies to each command
+ * anew, and the service can extend it. systemd enforces them, so a job that it still runs is not late.
+ * A start that only waits does not count, because it might wait for a cluster resource. */
+static void
+progress_note(struct mu_agent_systemd_op *op)
+{
+    const bool is_own = op->step == STEP_JOB;
+    const bool is_moving = mu_names_is_among(op->state.active_state, "activating deactivating");
+    const bool is_busy = is_own ? is_moving || op->verb == VERB_STOP : is_moving && is_restarting(op);
+
+    if (is_own && mu_names_is_among(op->state.sub_state, "stop-sigkill final-sigkill")) {
+        op->kill_polls_count++;
+    }
+    if (op->is_exclusive && is_busy && op->kill_polls_count < KILL_POLLS_MAX) {
+        op->extended_ms = mu_clock_now().ms - op->begun.ms + SILENCE_MS;
+    }
+}
+
 static int
 on_states(sd_bus_message *message, void *user, sd_bus_error *error)
 {
@@ -936,7 +958,10 @@ on_states(sd_bus_message *message, void *user, sd_bus_error *error)
     if (mu_unit_state_read(message, &op->state, op->targets_done == 0 ? &op->triggers : NULL) < 0) {
         op_reason(op, "systemd's reply for %s is invalid", op->unit);
         op_result(op, MU_OP_END_ERROR, 1);
-    } else if (op->step == STEP_JOB && op->state.queued_job != 0) {
+        return 0;
+    }
+    progress_note(op);
+    if (op->step == STEP_JOB && op->state.queued_job != 0) {
         job_await(op);
     } else if (op->step != STEP_LOOK) {
         op->job_path[0] = '\0';
@@ -1122,8 +1147,10 @@ mu_agent_systemd_start(struct mu_agent_systemd *systemd,
 int64_t
 mu_agent_systemd_advice_ms(const struct mu_agent_systemd_op *op)
 {
-    return mu_params_unit_advice_ms(op->verb == VERB_STOP ? 0 : op->state.start_ms,
-                                    op->verb == VERB_START ? 0 : op->state.stop_ms);
+    const int64_t unit_ms = mu_params_unit_advice_ms(op->verb == VERB_STOP ? 0 : op->state.start_ms,
+                                                     op->verb == VERB_START ? 0 : op->state.stop_ms);
+
+    return unit_ms > op->extended_ms ? unit_ms : op->extended_ms;
 }
 
 void

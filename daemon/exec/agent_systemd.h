@@ -73,7 +73,8 @@ struct mu_agent_systemd_op *
 mu_agent_systemd_start(struct mu_agent_systemd *systemd,
                        const struct mu_agent_systemd_request *request);
 
-/* Returns how long the operation can take by the unit's own timeouts, as far as they were read. */
+/* Returns how long the operation can take by the unit's own timeouts, as far as they were read.
+ * For an exclusive unit, the result grows while systemd reports that it runs the job. */
 int64_t mu_agent_systemd_advice_ms(const struct mu_agent_systemd_op *op);
 
 /* Forgets an operation that was not answered: a job of systemd is cancelled

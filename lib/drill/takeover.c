@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "drill/evaluate.h"
 #include "drill/json.h"
+#include "model/advice.h"
 #include "model/device.h"
 #include "model/names.h"
 
@@ -145,8 +146,8 @@ unit_stop_review(struct mu_takeover *takeover, const char *unit, const json_t *f
     } else if (stop_ms == 0) {
         mu_takeover_add_finding(
             takeover, MU_TAKEOVER_WARNING, "unit",
-            "systemd never kills a hung \"%s\", which delays the recovery and can get its node fenced; to prevent that, set TimeoutStopSec in the unit",
-            unit);
+            "systemd never kills a hung \"%s\", so the cluster waits %d minutes for its stop, and then fences the node; to recover sooner, set TimeoutStopSec in the unit",
+            unit, MU_ADVICE_MS_MAX / 60000);
     } else if (stop_ms > SLOW_STOP_MS) {
         mu_takeover_add_finding(takeover, MU_TAKEOVER_WARNING, "unit",
                                 "systemd waits %lld s before it kills a hung \"%s\", which delays "

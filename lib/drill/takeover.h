@@ -17,7 +17,8 @@
  * Those of a unit on a node are its properties as systemd names them, and: enabled, start_ms and
  * stop_ms (0 is infinite), trigger (a socket, timer or path unit that would start it), starter (the
  * units that depend on it even if it is disabled), can_be_exclusive (the node supports
- * exclusive-unit, which release 0.4 does not).
+ * exclusive-unit, which release 0.4 does not), can_exceed_timeouts (a correct start or stop can
+ * take longer than those limits).
  *
  * Invariant: if a new service runs anywhere, it runs on the holder, or there is a refusal. */
 

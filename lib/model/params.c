@@ -14,6 +14,7 @@
 #include "model/cib_pacemaker3.h"
 #include "model/config_bundle.h"
 #include "model/ip_params.h"
+#include "model/exclusive_unit.h"
 #include "model/lookup.h"
 #include "model/names.h"
 #include "model/rule_date.h"
@@ -610,6 +611,10 @@ mu_params_check_unit_stop(struct mu_arena *arena,
         return NULL;
     }
     mu_params_resolve_values(arena, context, "stop", 0, &params);
+    if (!params.is_timeout_set &&
+        mu_exclusive_unit_applies(context->config, context->resource, context->now_ms)) {
+        params.timeout_ms = MU_ADVICE_MS_MAX;
+    }
     if (params.timeout_ms >= needed_ms ||
         (!params.is_timeout_set && needed_ms < MU_ADVICE_MS_MAX)) {
         return NULL;

@@ -7,6 +7,7 @@
 
 #include "base/array.h"
 #include "drill/collect.h"
+#include "model/advice.h"
 #include "model/cib_request.h"
 #include "model/params.h"
 #include "sched/sched.h"
@@ -108,6 +109,10 @@ task_make(struct mu_protect *protect, const char *step, const struct mu_takeover
     int64_t timeout_ms = STEP_MS + mu_params_unit_advice_ms(
                                        0, unit ? mu_takeover_find_longest_ms(unit, "stop_ms") : 0);
 
+    /* A correct stop can take longer than TimeoutStopSec. */
+    if (mu_text_equal_or_null(step, "stop") && timeout_ms < MU_ADVICE_MS_MAX) {
+        timeout_ms = MU_ADVICE_MS_MAX;
+    }
     return mu_protect_keep_json(
         protect,
         json_pack("{s:s, s:s*, s:s, s:s*, s:s*, s:o, s:I, s:{s:s*, s:s*, s:s*, s:s*}}", "id", id,

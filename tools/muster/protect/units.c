@@ -39,6 +39,21 @@ is_enabled_again(const struct mu_takeover *takeover, const struct mu_takeover_un
     return unit->was_enabled && node == takeover->holder;
 }
 
+/* Returns the timeout of a start or a stop in seconds. The other limit is 0, as is an infinite one.
+ */
+static long long
+timeout_choose(const struct mu_takeover *takeover, const struct mu_takeover_unit *unit,
+               int64_t start_ms, int64_t stop_ms)
+{
+    const int64_t advised_ms = mu_params_unit_advice_ms(start_ms, stop_ms);
+    const bool is_open =
+        start_ms + stop_ms == 0 ||
+        MU_ANY(node, takeover->nodes.items, takeover->nodes.count,
+               mu_field_is_true(mu_takeover_get_facts(unit, node), "can_exceed_timeouts"));
+
+    return (is_open && advised_ms < MU_ADVICE_MS_MAX ? MU_ADVICE_MS_MAX : advised_ms) / 1000;
+}
+
 /* Without a configured timeout, the agent runner follows the unit's own, also when they change. */
 static const char *
 timeouts_format(const struct mu_protect *protect, const struct mu_takeover_unit *unit)
@@ -58,11 +73,11 @@ timeouts_format(const struct mu_protect *protect, const struct mu_takeover_unit 
     if (mu_params_unit_advice_ms(start_ms, stop_ms) <= MU_ADVICE_MS_MAX && !has_default) {
         return "";
     }
-    return mu_text_make(
-        &protect->tool->arena, "timeout=%llds op start timeout=%llds op stop timeout=%llds",
-        (long long)(mu_params_unit_advice_ms(start_ms, stop_ms) / 1000),
-        (long long)((start_ms ? mu_params_unit_advice_ms(start_ms, 0) : MU_ADVICE_MS_MAX) / 1000),
-        (long long)((stop_ms ? mu_params_unit_advice_ms(0, stop_ms) : MU_ADVICE_MS_MAX) / 1000));
+    return mu_text_make(&protect->tool->arena,
+                        "timeout=%llds op start timeout=%llds op stop timeout=%llds",
+                        (long long)(mu_params_unit_advice_ms(start_ms, stop_ms) / 1000),
+                        timeout_choose(&protect->takeover, unit, start_ms, 0),
+                        timeout_choose(&protect->takeover, unit, 0, stop_ms));
 }
 
 static int
