@@ -37,6 +37,9 @@ FILES = {
     "etc/systemd/system/owner.service": SLEEPS,
     "etc/systemd/system/tied@.service": SLEEPS,
     "etc/systemd/system/tied@.timer": "[Unit]\nPartOf=owner.service\n[Timer]\nOnActiveSec=1d\n",
+    "etc/systemd/system/low.service": SLEEPS + "[Unit]\nBefore=nss-lookup.target\nWants=nss-lookup.target\n",
+    "etc/systemd/system/middle.service": SLEEPS + "[Unit]\nAfter=nss-lookup.target\n",
+    "etc/systemd/system/top.service": SLEEPS + "[Unit]\nAfter=middle.service\nWants=middle.service\n",
     "etc/systemd/system/store.service": SLEEPS,
     "etc/systemd/system/spare.service": SLEEPS,
 }
@@ -187,6 +190,11 @@ class Protect(unittest.TestCase):
         for name, reason in ("masked", "is masked"), ("away", "the rest of the service"):
             self.assertIn(f'omitting the related unit "tied@{name}.timer"', preview)
             self.refused(f"{PROTECT} owner tied@{name}.timer", reason)
+
+    def test_5_an_indirect_order_counts(self):
+        for unit in "middle", "top":
+            self.assertRegex(self.one.run(f"{PROTECT} {unit} low --name site --dry-run"),
+                             r"group site\W+site-low.service\W+site-service")
 
     def test_6_the_user_chooses_the_data(self):
         self.one.run("muster --force configure property fencing-enabled=false")

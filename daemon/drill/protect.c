@@ -21,7 +21,7 @@
 #include "sys/file_io.h"
 #include "sys/neighbor.h"
 
-enum { PROBES_COUNT = 3, PROBE_MS = 100, REPLY_SIZE_MAX = 1 << 20 };
+enum { PROBES_COUNT = 3, PROBE_MS = 100, REPLY_SIZE_MAX = 1 << 20, ORDER_DEPTH_MAX = 4 };
 
 static const char drop_in_directory[] = "/run/systemd/system";
 
@@ -195,6 +195,50 @@ starters_find(struct step *step, const json_t *facts)
     return found;
 }
 
+/* Default dependencies and the cluster's drop-in say nothing about what a service needs. */
+static bool
+conveys_order(const char *unit)
+{
+    const char *suffix = strrchr(unit, '.');
+
+    return suffix && mu_names_is_among(suffix, ".service .target") &&
+           strncmp(unit, "systemd-", strlen("systemd-")) != 0 &&
+           !mu_names_is_among(
+               unit, "sysinit.target basic.target sockets.target timers.target paths.target "
+                     "shutdown.target musterd.service muster-remoted.service");
+}
+
+/* Returns the units that a breadth-first search reaches by 'property', which is Before or After. */
+static const char *
+order_follow(struct step *step, const json_t *facts, const char *property)
+{
+    const char *const command[] = {"systemctl", "show", "--value", "-p", property, "--"};
+    char *names = mu_arena_strdup(step->arena, mu_drill_get_text(facts, property));
+    const char *found = step->unit;
+
+    for (int depth = 1;; depth++) {
+        MU_VEC(const char *) argv = {0};
+
+        for (size_t i = 0; i < MU_COUNT(command); i++) {
+            *mu_vec_add(step->arena, &argv) = command[i];
+        }
+        for (const char *name; (name = strsep(&names, " \n"));) {
+            if (conveys_order(name) && !mu_names_is_among(name, found)) {
+                found = mu_text_make(step->arena, "%s %s", found, name);
+                *mu_vec_add(step->arena, &argv) = name;
+            }
+        }
+        if (argv.count == MU_COUNT(command) || depth == ORDER_DEPTH_MAX) {
+            return found;
+        }
+        *mu_vec_add(step->arena, &argv) = NULL;
+        if (mu_inventory_run_program(step->inventory, (struct mu_spawn){.argv = argv.items},
+                                     &names) != 0) {
+            return found;
+        }
+    }
+}
+
 static void
 unit_inspect(struct step *step)
 {
@@ -210,6 +254,8 @@ unit_inspect(struct step *step)
                  json_boolean(unit_has_state(step, "is-enabled", step->unit, "enabled")));
     mu_field_set(facts, "can_be_exclusive", json_true());
     mu_drill_set_text(facts, "starter", starters_find(step, facts));
+    mu_drill_set_text(facts, "earlier", order_follow(step, facts, "After"));
+    mu_drill_set_text(facts, "later", order_follow(step, facts, "Before"));
     mu_field_set(facts, "start_ms",
                  timeout_parse(step->arena, mu_drill_get_text(facts, "TimeoutStartUSec")));
     mu_field_set(facts, "stop_ms",

@@ -18,7 +18,8 @@
  * stop_ms (0 is infinite), trigger (a socket, timer or path unit that would start it), starter (the
  * units that depend on it even if it is disabled), can_be_exclusive (the node supports
  * exclusive-unit, which release 0.4 does not), can_exceed_timeouts (a correct start or stop can
- * take longer than those limits).
+ * take longer than those limits), earlier and later (the unit and those ordered with it, also
+ * indirectly).
  *
  * Invariant: if a new service runs anywhere, it runs on the holder, or there is a refusal. */
 

@@ -216,6 +216,26 @@ mu_takeover_admit_unit(struct mu_takeover *takeover, const struct mu_takeover_un
     return !cause;
 }
 
+/* systemd knows only the dependencies of loaded units, so the chain is followed from both ends. */
+static bool
+precedes_indirectly(const struct mu_takeover *takeover, const struct mu_takeover_unit *first,
+                    const struct mu_takeover_unit *then)
+{
+    for (size_t i = 0; first != then && i < takeover->nodes.count; i++) {
+        const struct mu_takeover_node *node = &takeover->nodes.items[i];
+        const char *earlier = mu_drill_get_text(mu_takeover_get_facts(then, node), "earlier");
+        char *later = mu_arena_strdup(
+            takeover->arena, mu_drill_get_text(mu_takeover_get_facts(first, node), "later"));
+
+        for (const char *name; (name = strsep(&later, " ")) && *name;) {
+            if (mu_names_is_among(name, earlier)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static bool
 must_precede(const struct mu_takeover *takeover, const struct mu_takeover_unit *first,
              const struct mu_takeover_unit *then)
@@ -228,7 +248,8 @@ must_precede(const struct mu_takeover *takeover, const struct mu_takeover_unit *
         return has_suffix(then->name, ".timer .path");
     }
     return has_value(takeover, first, "Before", then->name) ||
-           has_value(takeover, then, "After", first->name);
+           has_value(takeover, then, "After", first->name) ||
+           precedes_indirectly(takeover, first, then);
 }
 
 static const struct mu_takeover_unit *
