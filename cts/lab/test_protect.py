@@ -196,6 +196,10 @@ class Protect(unittest.TestCase):
             self.assertRegex(self.one.run(f"{PROTECT} {unit} low --name site --dry-run"),
                              r"group site\W+site-low.service\W+site-service")
 
+    def test_5_the_first_service_gets_the_name(self):
+        self.assertIn("shop-service systemd:low",
+                      self.one.run(f"{PROTECT} sweep.timer low top --name shop --dry-run"))
+
     def test_6_the_user_chooses_the_data(self):
         self.one.run("muster --force configure property fencing-enabled=false")
         self.two.run("systemctl enable store")

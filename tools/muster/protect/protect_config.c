@@ -274,6 +274,18 @@ is_claimed(const struct mu_protect *protect, const char *unit)
            mu_protect_find_object(protect->edit->doc, unit_id_make(protect, unit));
 }
 
+/* Returns whether the unit gets the ID NAME-service: the first service of a new list, if it has
+ * one. */
+static bool
+is_main_unit(const struct mu_takeover *takeover, const struct mu_takeover_unit *unit)
+{
+    const struct mu_takeover_unit *units = takeover->units.items;
+    const struct mu_takeover_unit *service =
+        MU_FIND(one, units, takeover->units.count, !mu_takeover_is_trigger(one->name));
+
+    return units[0].is_new && unit == (service ? service : units);
+}
+
 int
 mu_protect_name_units(struct mu_protect *protect)
 {
@@ -307,7 +319,8 @@ mu_protect_name_units(struct mu_protect *protect)
         if (other) {
             return claim_refuse(protect, unit->name, other->id);
         }
-        unit->id = unit == units ? protect->unit_id : unit_id_make(protect, unit->name);
+        unit->id =
+            is_main_unit(takeover, unit) ? protect->unit_id : unit_id_make(protect, unit->name);
         if (mu_protect_find_object(protect->edit->doc, unit->id)) {
             return mu_tool_reject(
                 protect->tool, MU_TOOL_FAILED, "--name",
