@@ -396,8 +396,10 @@ class ExclusiveUnits(unittest.TestCase):
 
     UNITS = {
         "app.socket": "[Socket]\nListenStream=7000\n",
+        "admin.socket": "[Socket]\nListenStream=7001\nService=app.service\n",
         # It never accepts, so one client keeps activating it. Its worker ignores SIGTERM.
         "app.service": "[Unit]\nAfter=multi-user.target\n[Service]\nKillMode=process\n"
+                       "ExecStartPre=/bin/sh -c 'echo start >>/run/starts'\n"
                        "TimeoutStopSec=1\nExecStart=/bin/sh -c "
                        "'env --ignore-signal=TERM sleep 70001 & exec sleep 70002'\n"
                        "[Install]\nWantedBy=test.target\n",
@@ -415,8 +417,8 @@ class ExclusiveUnits(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         files = {f"etc/systemd/system/{name}": text for name, text in cls.UNITS.items()}
-        members = {"socket": "app.socket", "app-service": "app", "rules": "rules",
-                   "job": "job.timer", "legacy": "legacy"}
+        members = {"socket": "app.socket", "admin": "admin.socket", "app-service": "app",
+                   "rules": "rules", "job": "job.timer", "legacy": "legacy"}
         files["root/app.crm"] = "".join(
             f"primitive {name} systemd:{unit} op monitor interval=2s\n"
             for name, unit in members.items()
@@ -464,6 +466,17 @@ class ExclusiveUnits(unittest.TestCase):
                      "systemctl enable --now musterd")
         self.two.wait(f'test -z "$({self.PROCESSES})"', "the second instance is stopped")
         self.assertEqual(self.settle(self.one), before)
+
+    def test_3_a_client_does_not_activate_a_stopped_service(self):
+        self.settle(self.one)
+        self.one.run("bash -c ': </dev/tcp/127.0.0.1/7000' && : >/run/starts && "
+                     "muster --wait resource restart app-service")
+        self.settle(self.one)
+        self.one.run("muster --wait node standby node1")
+        self.settle(self.two)
+        self.assertEqual(self.one.run(f"cat /run/starts; {self.PROCESSES}"), "start")
+        self.assertEqual(self.one.run("systemctl show -P ActiveState app"), "inactive")
+        self.one.run("muster --wait node online node1")
 
     def test_3_an_idle_service_and_a_move_without_dbus_cause_no_failure(self):
         self.settle(self.one)

@@ -16,6 +16,7 @@
 #include "daemon/exec/agent_gate.h"
 #include "daemon/exec/agent_unit.h"
 #include "daemon/exec/agent_watch.h"
+#include "daemon/exec/unit_hold.h"
 #include "daemon/exec/unit_state.h"
 #include "model/advice.h"
 #include "model/names.h"
@@ -97,7 +98,8 @@ struct mu_agent_systemd_op {
     char unit_path[PATH_SIZE];        /* Object on the bus. */
     char job_path[PATH_SIZE];         /* Empty: none yet. */
     struct mu_unit_state state;
-    struct mu_unit_triggers triggers; /* Of the requested unit. */
+    struct mu_unit_triggers triggers; /* The targets of the requested unit, and the sources of 'unit'. */
+    char requested[MU_NAME_SIZE_MAX + 16];
     size_t targets_done;        /* If not 0, 'unit' is one that the requested unit triggers. */
     struct mu_instant begun;
     int64_t timeout_ms;
@@ -665,9 +667,12 @@ awaits_outside_start(const struct mu_agent_systemd_op *op)
 static bool
 has_cluster_trigger(const struct mu_agent_systemd_op *op)
 {
-    char *const *source = op->is_exclusive && op->targets_done == 0 ? op->triggers.sources : NULL;
+    char *const *source = op->is_exclusive ? op->triggers.sources : NULL;
 
     for (; source && *source; source++) {
+        if (mu_text_equal(*source, op->requested)) {
+            continue;
+        }
         if (mu_agent_gate_forbids(mu_agent_gates_find(&op->systemd->gates, *source)) ||
             mu_agent_unit_is_taken(op->systemd->config.drop_in_folder, *source)) {
             return true;
@@ -701,7 +706,11 @@ stop_judge(struct mu_agent_systemd_op *op, bool is_moving)
     const bool is_revived = op->step == STEP_JUDGE && (op->state.queued_job != 0 || is_active(op));
 
     if (is_revived && has_cluster_trigger(op)) {
-        op_result(op, MU_OP_END_EXITED, 0);
+        if (is_moving || is_active(op)) {
+            op_result(op, MU_OP_END_EXITED, 0);
+        } else {
+            op_step_soon(op, STEP_PROCESSES, 0); /* A hold defers the job. */
+        }
     } else if (is_revived && (op->state.queued_job != 0 || op->revivals_count++ < REVIVALS_MAX)) {
         /* A restart has followed the stop. Its job might wait for this daemon to
          * exit, so it is replaced instead of awaited. */
@@ -798,6 +807,9 @@ on_processes(sd_bus_message *message, void *user, sd_bus_error *error)
     } else if (has_processes) {
         processes_kill(op);
     } else {
+        if (op->targets_done > 0 && !has_cluster_trigger(op)) {
+            mu_unit_hold_end(op->systemd->bus, op->unit);
+        }
         release_schedule(op);
         stop_continue(op);
     }
@@ -946,6 +958,21 @@ progress_note(struct mu_agent_systemd_op *op)
 }
 
 static int
+states_read(struct mu_agent_systemd_op *op, sd_bus_message *message)
+{
+    struct mu_unit_triggers own = {.sources = op->triggers.sources};
+    int rc;
+
+    if (op->targets_done == 0) {
+        return mu_unit_state_read(message, &op->state, &op->triggers);
+    }
+    rc = mu_unit_state_read(message, &op->state, &own);
+    op->triggers.sources = own.sources;
+    mu_unit_state_free_names(own.targets);
+    return rc;
+}
+
+static int
 on_states(sd_bus_message *message, void *user, sd_bus_error *error)
 {
     struct mu_agent_systemd_op *op = user;
@@ -955,7 +982,7 @@ on_states(sd_bus_message *message, void *user, sd_bus_error *error)
     if (op_refused(op, message)) {
         return 0;
     }
-    if (mu_unit_state_read(message, &op->state, op->targets_done == 0 ? &op->triggers : NULL) < 0) {
+    if (states_read(op, message) < 0) {
         op_reason(op, "systemd's reply for %s is invalid", op->unit);
         op_result(op, MU_OP_END_ERROR, 1);
         return 0;
@@ -1019,17 +1046,27 @@ on_job(sd_bus_message *message, void *user, sd_bus_error *error)
 static void
 op_call_job(struct mu_agent_systemd_op *op, const char *mode)
 {
+    const bool needs_hold = op->verb == VERB_STOP && !op->is_eviction && has_cluster_trigger(op);
+    int rc;
+
+    if (needs_hold) {
+        mu_unit_hold_begin(op->systemd->bus, op->unit);
+    } else if (op->verb == VERB_START && op->is_exclusive) {
+        mu_unit_hold_end(op->systemd->bus, op->unit);
+    }
     /* The cluster limits restarts itself. systemd's rate limit would fail a start that can work. */
     if (op->verb == VERB_START) {
         (void)sd_bus_call_method_async(op->systemd->bus, NULL, service_name, manager_path,
                                        manager_interface, "ResetFailedUnit", NULL, NULL, "s",
                                        op->unit);
     }
-    op_called(op, sd_bus_call_method_async(
-                      op->systemd->bus, &op->slot, service_name, manager_path,
-                      manager_interface,
-                      op->verb == VERB_START ? "StartUnit" : "StopUnit", on_job,
-                      op, "ss", op->unit, mode));
+    rc = sd_bus_call_method_async(op->systemd->bus, &op->slot, service_name, manager_path,
+                                  manager_interface, op->verb == VERB_START ? "StartUnit" : "StopUnit",
+                                  on_job, op, "ss", op->unit, mode);
+    if (needs_hold) {
+        mu_unit_hold_renew(op->systemd->bus, op->unit);
+    }
+    op_called(op, rc);
 }
 
 static void
@@ -1124,6 +1161,7 @@ mu_agent_systemd_start(struct mu_agent_systemd *systemd,
         op_result(op, MU_OP_END_NOT_INSTALLED, 5);
         return op;
     }
+    memcpy(op->requested, op->unit, sizeof(op->requested));
     op->begun = mu_clock_now();
     op->timeout_ms = request->timeout_ms;
     op->is_timeout_open = request->is_timeout_open;
