@@ -40,6 +40,8 @@ FILES = {
     "etc/systemd/system/low.service": SLEEPS + "[Unit]\nBefore=nss-lookup.target\nWants=nss-lookup.target\n",
     "etc/systemd/system/middle.service": SLEEPS + "[Unit]\nAfter=nss-lookup.target\n",
     "etc/systemd/system/top.service": SLEEPS + "[Unit]\nAfter=middle.service\nWants=middle.service\n",
+    "etc/systemd/system/report.service": "[Service]\nType=oneshot\nExecStart=/bin/sleep 100000\n",
+    "etc/systemd/system/report.timer": "[Timer]\nOnActiveSec=1d\n",
     "etc/systemd/system/store.service": SLEEPS,
     "etc/systemd/system/spare.service": SLEEPS,
 }
@@ -199,6 +201,20 @@ class Protect(unittest.TestCase):
     def test_5_the_first_service_gets_the_name(self):
         self.assertIn("shop-service systemd:low",
                       self.one.run(f"{PROTECT} sweep.timer low top --name shop --dry-run"))
+
+    def test_5_the_job_of_a_timer_runs_on_one_node(self):
+        process = "systemctl show -P MainPID report"
+        self.both("systemctl start report.timer; systemctl start --no-block report")
+        for machine in self.one, self.two:
+            machine.wait(f"{process} | grep -vx 0", "the job runs")
+        pid = self.one.run(process)
+        self.assertIn('is running on node "node2"', self.one.run(f"{PROTECT} report.timer 2>&1"))
+        self.two.wait(f"{process} | grep -x 0 && systemctl cat report | grep ^Condition",
+                      "the standby has stopped the job")
+        self.two.run("systemctl start report")
+        self.assertEqual(self.both(process), [pid, "0"])
+        self.one.run("muster unprotect report --yes --wait")
+        self.two.wait(f"systemctl start --no-block report; {process} | grep -vx 0", "the job is released")
 
     def test_6_the_user_chooses_the_data(self):
         self.one.run("muster --force configure property fencing-enabled=false")

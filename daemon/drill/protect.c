@@ -239,6 +239,19 @@ order_follow(struct step *step, const json_t *facts, const char *property)
     }
 }
 
+/* Returns the service of a timer or path unit if it is running, or null. */
+static const char *
+running_job_find(struct step *step, const json_t *facts)
+{
+    const char *name = mu_drill_get_text(facts, "Triggers");
+    const bool has_job = *name && !mu_text_equal_or_null(strrchr(step->unit, '.'), ".socket");
+    json_auto_t *job = has_job ? mu_inventory_read_unit(step->inventory, name) : NULL;
+
+    return job && !mu_names_is_among(mu_drill_get_text(job, "ActiveState"), "inactive failed")
+               ? name
+               : NULL;
+}
+
 static void
 unit_inspect(struct step *step)
 {
@@ -256,6 +269,7 @@ unit_inspect(struct step *step)
     mu_drill_set_text(facts, "starter", starters_find(step, facts));
     mu_drill_set_text(facts, "earlier", order_follow(step, facts, "After"));
     mu_drill_set_text(facts, "later", order_follow(step, facts, "Before"));
+    mu_drill_set_text(facts, "running_job", running_job_find(step, facts));
     mu_field_set(facts, "start_ms",
                  timeout_parse(step->arena, mu_drill_get_text(facts, "TimeoutStartUSec")));
     mu_field_set(facts, "stop_ms",

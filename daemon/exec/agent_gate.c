@@ -13,6 +13,7 @@
 #include "daemon/exec/agent_unit.h"
 #include "model/status.h"
 #include "sys/clock.h"
+#include "sys/file_io.h"
 #include "sys/log.h"
 
 enum {
@@ -141,6 +142,28 @@ gate_close(struct mu_agent_gate *gate)
         gate->is_closed = true;
         mu_loop_timer_arm(&gate->timer, mu_clock_now());
     }
+}
+
+bool
+mu_agent_gate_set_service(const struct mu_agent_gate *gate, const char *service)
+{
+    const struct path path = path_make(list_directory, gate->unit);
+    const size_t size = strlen(service);
+    char old[sizeof(gate->unit)];
+    bool is_written;
+    int fd;
+
+    if (mu_file_read(path.text, 0, old, sizeof(old)) == (ssize_t)size &&
+        memcmp(old, service, size) == 0) {
+        return false;
+    }
+    fd = open(path.text, O_WRONLY | O_TRUNC | O_CLOEXEC);
+    if (fd < 0) {
+        return false; /* The monitor still stops the service, and tries again. */
+    }
+    is_written = write(fd, service, size) == (ssize_t)size;
+    (void)close(fd);
+    return is_written;
 }
 
 /* apt holds this lock across its calls of dpkg, and dpkg takes it when it runs alone. */

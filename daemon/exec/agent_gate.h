@@ -4,12 +4,13 @@
 
 /* Agent gate: keeps exclusive units from running on a standby.
  *
- * Each unit has an empty file in /etc/muster/units, from which muster-generator makes a condition:
+ * Each unit has a file in /etc/muster/units, from which muster-generator makes a condition:
  * systemd starts the unit only if a file of the same name, its permit, is in /run/muster/units. A
- * unit behind a closed gate is also monitored, and that monitor stops it if it runs.
+ * unit behind a closed gate is also monitored, and that monitor stops it if it runs. The file of a
+ * timer or path unit names the service that it starts, which needs the same permit.
  *
- * Invariants: no permit survives a boot, and a failover writes nothing to disk. A unit that is no
- * longer exclusive has a permit, also if /etc is read-only. */
+ * Invariants: no permit survives a boot, and opening a gate writes nothing to disk. A unit that is
+ * no longer exclusive has a permit, also if /etc is read-only. */
 
 #include "daemon/exec/agent_systemd.h"
 #include "model/exclusive_unit.h"
@@ -46,6 +47,9 @@ bool mu_agent_gate_forbids(const struct mu_agent_gate *gate);
 
 /* Permits the unit until the next list. Null is accepted. */
 void mu_agent_gate_open(struct mu_agent_gate *gate);
+
+/* Records the service that shares the permit, or "". Returns whether systemd must reload. */
+bool mu_agent_gate_set_service(const struct mu_agent_gate *gate, const char *service);
 
 /* Reacts to the end of a job that another client of systemd has requested. Null is accepted. */
 void mu_agent_gate_note_job(struct mu_agent_gate *gate);

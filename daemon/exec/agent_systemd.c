@@ -887,16 +887,33 @@ unit_take(struct mu_agent_systemd_op *op)
     }
 }
 
-/* Decides what to do, from the states before anything was done. */
-static void
-states_decide(struct mu_agent_systemd_op *op)
+/* Returns whether the triggered unit has no other reason to run on this standby. */
+static bool
+is_only_triggered(const struct mu_agent_systemd_op *op)
 {
-    bool is_loaded = strcmp(op->state.load_state, "not-found") != 0 &&
-                     strcmp(op->state.load_state, "masked") != 0;
+    for (char *const *source = op->triggers.sources; source && *source; source++) {
+        if (!mu_agent_gate_forbids(mu_agent_gates_find(&op->systemd->gates, *source))) {
+            return false;
+        }
+    }
+    return mu_text_equal_or_null(strrchr(op->unit, '.'), ".service") && !gate_find(op) &&
+           !mu_text_equal(op->state.file_state, "enabled") &&
+           !mu_agent_unit_is_taken(op->systemd->config.drop_in_folder, op->unit);
+}
 
-    op->is_exclusive |= gate_find(op) != NULL;
-    if (op->verb == VERB_MONITOR && mu_agent_gate_forbids(gate_find(op)) &&
-        !mu_names_is_among(op->state.active_state, "inactive failed")) {
+/* Monitors a unit behind a closed gate. The gate's own monitor continues with the service of a timer
+ * or path unit, which is no resource. Returns whether it has chosen the next step. */
+static bool
+standby_decide(struct mu_agent_systemd_op *op, const struct mu_agent_gate *gate)
+{
+    const bool is_target = op->targets_done > 0;
+    const bool is_forbidden = !is_target || is_only_triggered(op);
+
+    if (is_target && mu_agent_gate_set_service(gate, is_forbidden ? op->unit : "")) {
+        op->systemd->reload_asked++;
+        reload_soon(op->systemd);
+    }
+    if (is_forbidden && !mu_names_is_among(op->state.active_state, "inactive failed")) {
         mu_log(MU_TRACE_WARNING,
                "stopping unit \"%s\": it was started outside the cluster's control; to run it on "
                "this node, move its resource or put it in maintenance",
@@ -904,6 +921,28 @@ states_decide(struct mu_agent_systemd_op *op)
         op->verb = VERB_STOP;
         op->is_eviction = true;
         op_step_soon(op, STEP_LOOK, 0);
+    } else if (is_target) {
+        op_result(op, MU_OP_END_EXITED, MU_RC_NOT_RUNNING);
+    } else if (op == gate->monitor && op->triggers.targets && op->triggers.targets[0] &&
+               !mu_text_equal_or_null(strrchr(op->unit, '.'), ".socket")) {
+        (void)mu_text_format(op->unit, sizeof(op->unit), "%s", op->triggers.targets[op->targets_done++]);
+        op_step_soon(op, STEP_BEGIN, 0);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/* Decides what to do, from the states before anything was done. */
+static void
+states_decide(struct mu_agent_systemd_op *op)
+{
+    bool is_loaded = strcmp(op->state.load_state, "not-found") != 0 &&
+                     strcmp(op->state.load_state, "masked") != 0;
+    const struct mu_agent_gate *gate = mu_agent_gates_find(&op->systemd->gates, op->requested);
+
+    op->is_exclusive |= gate != NULL;
+    if (op->verb == VERB_MONITOR && mu_agent_gate_forbids(gate) && standby_decide(op, gate)) {
         return;
     }
     op->reload_needed = 0;

@@ -74,6 +74,7 @@ property_read(sd_bus_message *message, const char *name, struct mu_unit_state *s
         {"LoadState", .text = state->load_state},
         {"ActiveState", .text = state->active_state},
         {"SubState", .text = state->sub_state},
+        {"UnitFileState", .text = state->file_state},
         {"Type", .text = state->type},
         {"TimeoutStartUSec", .ms = &state->start_ms},
         {"TimeoutStopUSec", .ms = &state->stop_ms},

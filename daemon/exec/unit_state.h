@@ -16,6 +16,7 @@ struct mu_unit_state {
     char load_state[MU_UNIT_STATE_SIZE];
     char active_state[MU_UNIT_STATE_SIZE];
     char sub_state[MU_UNIT_STATE_SIZE];
+    char file_state[MU_UNIT_STATE_SIZE];
     char type[MU_UNIT_STATE_SIZE];
     uint32_t queued_job;    /* The unit's job, of any client; 0: none. */
     int64_t start_ms;       /* TimeoutStartSec; 0: unknown or infinite. */

@@ -19,7 +19,8 @@
  * units that depend on it even if it is disabled), can_be_exclusive (the node supports
  * exclusive-unit, which release 0.4 does not), can_exceed_timeouts (a correct start or stop can
  * take longer than those limits), earlier and later (the unit and those ordered with it, also
- * indirectly).
+ * indirectly),
+ * running_job (the service of a timer or path unit, if it runs).
  *
  * Invariant: if a new service runs anywhere, it runs on the holder, or there is a refusal. */
 

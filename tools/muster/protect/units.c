@@ -122,6 +122,24 @@ is_running_anywhere(const struct mu_takeover *takeover, const struct mu_takeover
                   mu_takeover_is_running(unit, node));
 }
 
+static void
+jobs_review(struct mu_protect *protect, const struct mu_takeover_unit *unit)
+{
+    const struct mu_takeover *takeover = &protect->takeover;
+
+    for (size_t i = 0; i < takeover->nodes.count; i++) {
+        const struct mu_takeover_node *node = &takeover->nodes.items[i];
+        const char *job = mu_field_text(mu_takeover_get_facts(unit, node), "running_job");
+
+        if (job && node != takeover->holder && !mu_takeover_find_unit(takeover, job)) {
+            mu_tool_warn(
+                protect->tool,
+                "job \"%s\" of unit \"%s\" is running on node \"%s\", where the cluster might stop it; to let it finish, protect the unit later",
+                job, unit->name, node->name);
+        }
+    }
+}
+
 static int
 units_review(struct mu_protect *protect)
 {
@@ -136,6 +154,7 @@ units_review(struct mu_protect *protect)
                 "unit \"%s\" runs on none of the listed nodes, and the others are not checked; if it runs on one of those, stop it first",
                 unit->name);
         }
+        jobs_review(protect, unit);
         code = code ? code : mu_protect_compare_nodes(protect, unit);
     }
     return code;
