@@ -472,11 +472,11 @@ class ExclusiveUnits(unittest.TestCase):
         self.one.run("bash -c ': </dev/tcp/127.0.0.1/7000' && : >/run/starts && "
                      "muster --wait resource restart app-service")
         self.settle(self.one)
+        self.addCleanup(self.one.run, "muster --wait node online node1")
         self.one.run("muster --wait node standby node1")
         self.settle(self.two)
         self.assertEqual(self.one.run(f"cat /run/starts; {self.PROCESSES}"), "start")
-        self.assertEqual(self.one.run("systemctl show -P ActiveState app"), "inactive")
-        self.one.run("muster --wait node online node1")
+        self.assertNotIn(" app.service", self.one.run("systemctl list-jobs"))
 
     def test_3_an_idle_service_and_a_move_without_dbus_cause_no_failure(self):
         self.settle(self.one)

@@ -611,12 +611,13 @@ releases_flush(struct mu_agent_systemd *systemd)
 }
 
 /* A crashed unit is usually restarted immediately. Keeping its drop-in saves that start a
- * daemon-reload. */
+ * daemon-reload. A trigger with a drop-in would still count as running. */
 static void
 release_schedule(const struct mu_agent_systemd_op *op)
 {
     struct mu_agent_systemd *systemd = op->systemd;
     bool is_delayed = !op->was_active && !systemd->is_stopping &&
+                      (op->targets_done > 0 || !op->triggers.targets || !op->triggers.targets[0]) &&
                       mu_agent_unit_is_taken(systemd->config.drop_in_folder, op->unit);
     struct release *release = is_delayed ? calloc(1, sizeof(*release)) : NULL;
 
@@ -700,17 +701,23 @@ is_idle(const struct mu_agent_systemd_op *op)
     return false;
 }
 
+/* The unit is down, and a trigger's start job waits. The trigger would cancel any further stop job. */
+static bool
+is_activation_deferred(const struct mu_agent_systemd_op *op)
+{
+    return op->state.queued_job != 0 && has_cluster_trigger(op) &&
+           mu_names_is_among(op->state.active_state, "inactive failed");
+}
+
 static void
 stop_judge(struct mu_agent_systemd_op *op, bool is_moving)
 {
     const bool is_revived = op->step == STEP_JUDGE && (op->state.queued_job != 0 || is_active(op));
 
-    if (is_revived && has_cluster_trigger(op)) {
-        if (is_moving || is_active(op)) {
-            op_result(op, MU_OP_END_EXITED, 0);
-        } else {
-            op_step_soon(op, STEP_PROCESSES, 0); /* A hold defers the job. */
-        }
+    if (is_activation_deferred(op)) {
+        op_step_soon(op, STEP_PROCESSES, 0);
+    } else if (is_revived && has_cluster_trigger(op)) {
+        op_result(op, MU_OP_END_EXITED, 0);
     } else if (is_revived && (op->state.queued_job != 0 || op->revivals_count++ < REVIVALS_MAX)) {
         /* A restart has followed the stop. Its job might wait for this daemon to
          * exit, so it is replaced instead of awaited. */
@@ -952,7 +959,8 @@ states_decide(struct mu_agent_systemd_op *op)
         unit_take(op);
     }
     /* systemd also stops a unit that was masked, or lost its file, while it was running. */
-    if (op->verb == VERB_MONITOR || (!is_loaded && !(op->verb == VERB_STOP && is_active(op)))) {
+    if (op->verb == VERB_MONITOR || (!is_loaded && !(op->verb == VERB_STOP && is_active(op))) ||
+        (op->verb == VERB_STOP && is_activation_deferred(op))) {
         states_judge(op);
     } else if (op->reload_needed > 0) {
         op_step_soon(op, STEP_RELOAD, 0);
