@@ -195,6 +195,25 @@ needs_next_plan(const struct mu_plan_step *step, const struct mu_action *action)
             has_failure(&step->snapshot->status->nodes[action->node], action->op.resource));
 }
 
+/* Returns when time alone causes a new plan. The end of a failure's phase does that too. */
+static int64_t
+next_timer_ms(const struct mu_plan_step *step)
+{
+    const struct mu_status *status = step->snapshot->status;
+    int64_t due_ms = step->expected->next_change_ms;
+
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        const struct mu_status_node *node = &status->nodes[i];
+        struct mu_failure_mark failure;
+        uint32_t at = 0;
+
+        while (mu_failure_mark_next(node->attributes, node->attributes_count, &at, &failure)) {
+            due_ms = failure.until_ms > 0 && failure.until_ms < due_ms ? failure.until_ms : due_ms;
+        }
+    }
+    return due_ms;
+}
+
 /* If the next plan would take a resource away again, an earlier one does not put it there. */
 static bool
 is_detour(const struct mu_plan_chain *chain, const struct mu_plan_step *step,
@@ -218,6 +237,7 @@ is_interrupted(struct mu_arena *arena, const struct mu_plan_chain *chain,
         MU_FIND(one, plan->actions, plan->actions_count, changes_nodes(one));
     const struct mu_action *partial =
         MU_FIND(one, plan->actions, plan->actions_count, needs_next_plan(step, one));
+    const int64_t timer_ms = next_timer_ms(step);
     const bool has_new_score =
         MU_ANY(one, plan->actions, plan->actions_count, changes_score(arena, step->snapshot, one));
 
@@ -228,12 +248,11 @@ is_interrupted(struct mu_arena *arena, const struct mu_plan_chain *chain,
                        (event || outlasts_move(config, &overrides, one) ||
                         changes_other_score(arena, step, one)))) ||
            MU_ANY(one, plan->actions, plan->actions_count,
-                  places_resource(one) &&
-                      (has_new_score || (event && one != event) ||
-                       plan->next_change_ms < step->snapshot->now_ms + one->timeout_ms ||
-                       (partial &&
-                        (one->primitive != partial->primitive || is_detour(chain, step, one))) ||
-                       outlasts_move(config, &overrides, one)));
+                  places_resource(one) && (has_new_score || (event && one != event) ||
+                                           timer_ms < step->snapshot->now_ms + one->timeout_ms ||
+                                           (partial && (one->primitive != partial->primitive ||
+                                                        is_detour(chain, step, one))) ||
+                                           outlasts_move(config, &overrides, one)));
 }
 
 static bool
