@@ -232,6 +232,9 @@ void mu_check_preview_exec(struct mu_sim *sim, const char *node,
                            const struct mu_exec_request *request);
 /* An agent is missing. */
 void mu_check_preview_note_interference(struct mu_sim *sim);
+/* A recurring monitor reports this promotion score. */
+void mu_check_preview_note_score(struct mu_sim *sim, uint32_t node, const char *resource,
+                                 uint32_t score);
 /* Powers on the remote node that an earlier stage has destroyed. Returns false if there is none. */
 bool mu_check_preview_repair(struct mu_sim *sim);
 

@@ -4,13 +4,15 @@
  *
  * A cluster that has recovered gets one change after another. Each is previewed on a dump of the
  * state, and compared with what the agents are asked to do until the cluster is idle again.
- * Only fencings must match if an agent is missing, or if a timer has changed one of the plans. */
+ * Only fencings must match if an agent is missing, if a timer has changed one of the plans, or if
+ * the monitor of an instance that the change does not touch reports a new promotion score. */
 
 #include <string.h>
 
 #include "base/array.h"
 #include "base/panic.h"
 #include "cts/sim/sim.h"
+#include "model/lookup.h"
 #include "replica/state_dump.h"
 #include "review/review.h"
 #include "sched/sched.h"
@@ -92,6 +94,36 @@ mu_check_preview_note_interference(struct mu_sim *sim)
     if (sim->checks.preview) {
         sim->checks.preview->has_fault = true;
     }
+}
+
+static bool
+acts_on(const struct mu_plan_step *step, uint32_t node, const char *resource)
+{
+    return MU_ANY(one, step->plan->actions, step->plan->actions_count,
+                  one->node == node && mu_text_equal_or_null(one->op.resource, resource));
+}
+
+void
+mu_check_preview_note_score(struct mu_sim *sim, uint32_t node, const char *resource, uint32_t score)
+{
+    struct mu_check_preview *self = sim->checks.preview;
+    const struct mu_status *status;
+    const struct mu_pair *known;
+    uint32_t index;
+
+    if (!self || !self->chain) {
+        return;
+    }
+    status = self->chain->steps[0].snapshot->status;
+    index = mu_status_find_node(status, sim->nodes[node].name);
+    if (index == MU_CONFIG_NONE ||
+        MU_ANY(step, self->chain->steps, self->chain->count, acts_on(step, index, resource))) {
+        return;
+    }
+    known = mu_lookup_transient(&status->nodes[index],
+                                mu_text_make(self->arena, "master-%s", resource));
+    self->has_fault |=
+        !known || !mu_text_equal_or_null(known->value, mu_text_make(self->arena, "%u", score));
 }
 
 static void

@@ -592,6 +592,9 @@ say_score(struct mu_sim *sim, const struct mu_sim_op *op, int32_t rc)
         (is_stop || is_look || is_named(op, "start"))) {
         mu_sim_client_score(sim, op->node, sim->agents.names[op->resource],
                             is_stop ? 0 : score);
+        if (op->interval_ms > 0) {
+            mu_check_preview_note_score(sim, op->node, sim->agents.names[op->resource], score);
+        }
     }
 }
 
