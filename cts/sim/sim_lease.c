@@ -277,10 +277,10 @@ mu_sim_lease_advance(struct mu_sim *sim)
     sim->lease.victim =
         standby ? standby
                 : (uint32_t)mu_sim_world_draw(&sim->guards.prng, 1, sim->options.nodes_count);
+    sim->lease.resets_count = resets_count;
     if (!mu_sim_votes_tolerates(sim, sim->lease.victim)) {
         return false;
     }
-    sim->lease.resets_count = resets_count;
     mu_sim_node_destroy(sim, sim->lease.victim);
     return true;
 }
