@@ -478,6 +478,11 @@ class ExclusiveUnits(unittest.TestCase):
         self.assertEqual(self.one.run(f"cat /run/starts; {self.PROCESSES}"), "start")
         self.assertNotIn(" app.service", self.one.run("systemctl list-jobs"))
 
+    def test_3_a_stop_without_the_socket_gets_a_warning(self):
+        stop = "muster resource stop --dry-run 2>&1"
+        self.assertIn('stop group "app"', self.one.run(f"{stop} app-service"))
+        self.assertNotIn("stop group", self.one.run(f"{stop} app; {stop} socket"))
+
     def test_3_an_idle_service_and_a_move_without_dbus_cause_no_failure(self):
         self.settle(self.one)
         self.one.run("kill $(systemctl show -P MainPID app)")

@@ -183,6 +183,32 @@ warn_of_delay(struct mu_cib_edit *edit, const struct resource_change *change)
     return code;
 }
 
+/* The earlier members of a group keep running, and systemd starts a service for its socket. */
+static void
+warn_of_socket(struct mu_cib_edit *edit, const char *id)
+{
+    const struct mu_doc_element *own = mu_doc_find(mu_doc_root(edit->doc), id);
+    const struct mu_doc_element *group = own ? mu_doc_parent(own) : NULL;
+    const char *socket = NULL;
+
+    if (!mu_doc_is(group, "group") || !mu_text_equal_or_null(mu_doc_get(own, "class"), "systemd")) {
+        return;
+    }
+    for (const struct mu_doc_element *one = group; one != own; one = mu_doc_walk(one, group)) {
+        const char *type = mu_doc_get(one, "type");
+
+        if (type && mu_text_equal_or_null(strrchr(type, '.'), ".socket")) {
+            socket = type;
+        }
+    }
+    if (socket) {
+        mu_tool_warn(edit->tool,
+                     "while unit \"%s\" listens, a client can start its service even if the "
+                     "status shows it as stopped; to prevent that, stop group \"%s\"",
+                     socket, mu_doc_get(group, "id"));
+    }
+}
+
 /* Replaces each wildcard pattern that matches resources with their IDs. */
 static struct resource_change
 patterns_expand(const struct mu_cib_edit *edit, struct resource_change change)
@@ -229,6 +255,9 @@ change_resources(struct mu_cib_edit *edit, void *context)
                        (change->value || change->kind == CHANGE_ROLE);
          i++) {
         mu_muster_configure_warn_of(edit, change->ids[i]);
+        if (mu_text_equal_or_null(change->role, "Stopped")) {
+            warn_of_socket(edit, change->ids[i]);
+        }
     }
     if (error) {
         return MU_TOOL_FAILED;
