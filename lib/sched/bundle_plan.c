@@ -33,8 +33,8 @@ connection_assign(struct mu_sched *sched, const struct mu_sched_replica *replica
     }
 }
 
-/* Only its own failures keep an instance from its node: where it runs is its container's
- * business. */
+/* Only its own failures, or a block of all instances, keep an instance from its node: where it runs
+ * is its container's business. */
 static void
 instance_assign(struct mu_sched *sched, const struct mu_sched_replica *replica)
 {
@@ -47,7 +47,7 @@ instance_assign(struct mu_sched *sched, const struct mu_sched_replica *replica)
             mu_score_set(sched, instance, i, -MU_SCORE_INFINITY, &own);
         }
     }
-    if (replica->node != MU_STATE_NONE &&
+    if (replica->node != MU_STATE_NONE && !instance->traits->is_start_blocked &&
         !mu_failure_is_at_threshold(sched, instance, replica->node)) {
         mu_score_set(sched, instance, replica->node, MU_SCORE_INFINITY, &own);
     }
