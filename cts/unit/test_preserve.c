@@ -357,6 +357,7 @@ static const struct {
     {"location home dbs 10: n1", MU_SOURCE_EXTERNAL, false},
     {"location ping dbs rule $role=Master -inf: not_defined pingd", MU_SOURCE_BACKUP, false},
     {"node n2 attributes rack=1", MU_SOURCE_BACKUP, false},
+    {"node n2 attributes size=5", MU_SOURCE_EXTERNAL, false},
     {"property dbus=rsync", MU_SOURCE_EXTERNAL, false},
     {"property build-number=7", MU_SOURCE_EXTERNAL, false},
     {"node n2 attributes standby=on", MU_SOURCE_COMMAND, false},
@@ -434,6 +435,8 @@ START_TEST(a_saved_file_keeps_the_attribute_of_an_unrecognized_hook)
     options.mode = _i < 2 ? MU_PRESERVE_UPDATE : MU_PRESERVE_REPLACE;
     options.scope = _i < 4 ? MU_PRESERVE_DECLARATIONS : MU_PRESERVE_OVERRIDES;
     ck_assert(is_only(apply(saved), MU_PRESERVE_KEPT_AGENT));
+    /* Only a forced replacement removes what the file omits. */
+    options.scope = MU_PRESERVE_DECLARATIONS;
     ck_assert(is_only(apply(CLUSTER), MU_PRESERVE_KEPT_AGENT));
     ck_assert(has("copy=behind"));
     ck_assert(is_only(apply_as(saved, MU_PRESERVE_WRITTEN), MU_PRESERVE_OBEYED));

@@ -306,7 +306,7 @@ may_revert_hook(const struct merge *merge, const struct versions *one,
         return false;
     }
     /* If the entry has never had another value, the file has been edited. */
-    return one->proposed ? row->was_off : mu_doc_is(one->entry->holder, "node");
+    return one->proposed && row->was_off;
 }
 
 /* Returns true if the command changes the value of a script that is no data record. */
