@@ -38,7 +38,7 @@ class Remote(LabTest):
         lab.wait(lambda: self.tool("status", "--format", "json").stdout.count(
             "so no node is fenced") == len(machines), "each node reports the block")
         self.assertRegex(self.tool("why", "typo").stdout,
-                         r"(?s)never\s+worked.*muster resource cleanup typo")
+                         r"(?s)not\s+known\s+to\s+work.*muster resource cleanup typo")
         classic = lab.shell("node1", "/usr/libexec/muster/pcmk/crm_simulate -L -R")
         self.assertIn("blocked", classic)
         self.assertNotIn("UNCLEAN", classic)
