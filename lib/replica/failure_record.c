@@ -6,6 +6,7 @@
 #include "model/hold_time.h"
 #include "model/lookup.h"
 #include "model/stateless.h"
+#include "replica/former_params.h"
 #include "replica/remotes.h"
 #include "replica/safety.h"
 #include "replica/unproven.h"
@@ -260,6 +261,18 @@ untested_record(struct mu_apply *apply, struct mu_state_node *node, const char *
     mark.last_ms = apply->state->wall_ms;
     mark.until_ms = 0;
     mark_write(apply, node, &mark);
+}
+
+/* A failure with other parameters says nothing about the current ones. */
+static bool
+is_reconfigured(struct mu_apply *apply, const struct mu_state_node *node, const char *resource)
+{
+    const struct mu_state_history key = {
+        .node_id = node->id, .op.resource = resource, .slot = MU_SLOT_FAILURE};
+
+    return mu_former_params_differ(apply, mu_state_find_history(apply->state, &key)) ||
+           mu_former_params_differ(apply,
+                                   mu_evidence_find_last_op(apply->state, node->id, resource));
 }
 
 /* If 'resource' has started on a 'host' that has failed alike in the same outage, the cause was
@@ -566,6 +579,12 @@ mu_failure_record_on_clear(struct mu_apply *apply, struct mu_state_node *node, c
                                    : MU_CONFIG_NONE;
     struct mu_failure_mark mark;
 
+    /* The failed start can have been running when the parameters changed. */
+    if (primitive != MU_CONFIG_NONE && mark_find(node, MU_MARK_UNTESTED, resource).count > 0 &&
+        is_reconfigured(apply, node, resource)) {
+        mark_write(apply, node,
+                   &(struct mu_failure_mark){.kind = MU_MARK_UNTESTED, .resource = resource});
+    }
     if (primitive == MU_CONFIG_NONE ||
         mu_failure_backoff_ms(state->config, primitive, state->wall_ms) == 0 ||
         mu_remotes_find_by_connection(state, resource) ||
@@ -874,9 +893,9 @@ mark_revise(struct mu_apply *apply, struct mu_state_node *node, struct mu_failur
         is_enabled(state) ? mu_state_find_primitive(state->config, mark->resource) : MU_CONFIG_NONE;
     const int64_t until_ms = mark->until_ms;
 
-    (void)node;
     if (primitive == MU_CONFIG_NONE ||
-        (mark->kind == MU_MARK_UNTESTED && !does_separate_causes(state, primitive))) {
+        (mark->kind == MU_MARK_UNTESTED && (!does_separate_causes(state, primitive) ||
+                                            is_reconfigured(apply, node, mark->resource)))) {
         mark->count = 0;
     } else if (mark->phase == MU_SERIES_HOLDING) {
         series_advance(apply, primitive, mark); /* The hold time can have changed. */

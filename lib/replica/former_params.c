@@ -27,28 +27,39 @@ mu_former_params_are_active(const struct mu_state_history *row)
                                                   : !mu_text_equal(row->op.name, "stop");
 }
 
+bool
+mu_former_params_differ(struct mu_apply *apply, const struct mu_state_history *row)
+{
+    const struct mu_state *state = apply->state;
+    struct mu_params_context context = {.config = state->config, .now_ms = state->wall_ms};
+    char digest[MU_DIGEST_TEXT_SIZE];
+    struct mu_params params;
+
+    if (!row || !*row->params_digest) {
+        return false;
+    }
+    context.resource = mu_state_find_primitive(state->config, row->op.resource);
+    if (context.resource == MU_CONFIG_NONE) {
+        return false;
+    }
+    context.node = mu_state_node_status(state, row->node_id, apply->scratch);
+    mu_params_resolve(apply->scratch, &context, row->op.name, row->op.interval_ms, &params);
+    mu_params_digest(&params, digest);
+    return !mu_text_equal(digest, row->params_digest);
+}
+
 void
 mu_former_params_save(struct mu_apply *apply, struct mu_state_node *node, const char *resource)
 {
     struct mu_state *state = apply->state;
     const struct mu_state_history *row = mu_evidence_find_last_op(state, node->id, resource);
-    struct mu_params_context context = {.config = state->config,
-                                        .resource =
-                                            mu_state_find_primitive(state->config, resource),
-                                        .now_ms = state->wall_ms};
-    char digest[MU_DIGEST_TEXT_SIZE];
-    struct mu_params params;
 
-    if (mu_state_level(state) < MU_FEATURE_CRASH_LOOP || context.resource == MU_CONFIG_NONE ||
-        !row || !*row->params_digest || !mu_former_params_are_active(row) ||
-        mu_remotes_find_by_connection(state, resource) ||
+    if (mu_state_level(state) < MU_FEATURE_CRASH_LOOP || !row ||
+        !mu_former_params_are_active(row) || mu_remotes_find_by_connection(state, resource) ||
         mu_evidence_runs_former_agent(state, node->id, resource)) {
         return;
     }
-    context.node = mu_state_node_status(state, node->id, apply->scratch);
-    mu_params_resolve(apply->scratch, &context, row->op.name, 0, &params);
-    mu_params_digest(&params, digest);
-    if (!mu_text_equal(digest, row->params_digest)) {
+    if (mu_former_params_differ(apply, row)) {
         (void)mu_state_set_attribute(
             state, node, mu_text_make(apply->scratch, SAVED, resource),
             mu_text_make(apply->scratch, "%s %s", row->op.name, row->params_digest));

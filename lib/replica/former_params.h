@@ -15,6 +15,9 @@
 /* Returns whether an instance might be active with the parameters of its last operation 'row'. */
 bool mu_former_params_are_active(const struct mu_state_history *row);
 
+/* Returns whether the operation 'row' would have other parameters now. Null is accepted. */
+bool mu_former_params_differ(struct mu_apply *apply, const struct mu_state_history *row);
+
 /* Call it before the history of 'resource' on 'node' is deleted. */
 void mu_former_params_save(struct mu_apply *apply, struct mu_state_node *node,
                            const char *resource);

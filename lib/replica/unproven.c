@@ -14,6 +14,7 @@
 #include "model/status_edit.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
+#include "replica/former_params.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
 #include "sched/intent.h"
@@ -221,15 +222,9 @@ has_other_params(struct mu_apply *apply, const struct mu_state_block *block)
 {
     const struct mu_state_history *stop =
         mu_evidence_find_last_op(apply->state, block->node_id, block->resource);
-    char digest[MU_DIGEST_TEXT_SIZE];
-    struct mu_params params;
 
-    if (!stop || !*stop->params_digest || !mu_state_is_reachable(apply->state, block->node_id)) {
-        return false;
-    }
-    params = stop_params_resolve(apply, stop);
-    mu_params_digest(&params, digest);
-    return !mu_text_equal(digest, stop->params_digest);
+    return mu_state_is_reachable(apply->state, block->node_id) &&
+           mu_former_params_differ(apply, stop);
 }
 
 static void
