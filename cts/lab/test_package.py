@@ -61,7 +61,8 @@ class Package(unittest.TestCase):
 
         def files(name):
             paths = (line.split()[5] for line in ask(name, "--contents").splitlines())
-            return {path for path in paths if not path.startswith("./usr/share/doc/")}
+            own = ("./usr/share/doc/", f"./usr/share/lintian/overrides/{name}")  # Named after the package.
+            return {path for path in paths if not path.startswith(own)}
 
         self.assertNotRegex(ask("muster-remote", "--field", "Pre-Depends", "Depends", "Recommends"),
                             "corosync|libcfg|libcmap|libcpg|quorum")
