@@ -99,7 +99,7 @@ class Substitute(Replacement):
             self.replace(node)
             if node == "node3":
                 self.restart_daemons(node)
-                self.assertIn(REFUSAL, str(self.status()["problems"]))
+                self.lab.wait(lambda: REFUSAL in str(self.status()["problems"]), "the status gives the reason")
             self.good("node", "clearstate", node, "--yes")
             self.await_return(node)
 
