@@ -324,7 +324,7 @@ class Review(LabTest):
                   "timeout=300s", "meta", "resource-stickiness=100")
         self.lab.wait(lambda: len(self.lab.shell("node2", "cat /run/asked", check=False)) > 2, "a monitor has run")
         self.lab.run("node3", "touch", "/run/go")
-        self.lab.wait(lambda: self.status()["fencing"] or "never" in self.tool("why", "part").stdout, "a stop fails")
+        self.lab.wait(lambda: self.status()["fencing"] or "known" in self.tool("why", "part").stdout, "a stop fails")
         self.assertEqual(self.status()["fencing"], [])
 
     def test_force_does_not_store_what_kills_the_review(self):
