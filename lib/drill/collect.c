@@ -209,7 +209,7 @@ bans_report(const struct mu_drill_collector *drill, uint32_t resource, json_t *t
 
         if (ban->kind == MU_OVERRIDE_BAN && node != MU_CONFIG_NONE &&
             (!drill->nodes || drill->nodes[node]) &&
-            mu_drill_is_within_resource(config, resource, ban->resource)) {
+            mu_config_is_descendant(config, resource, ban->resource)) {
             const char *text = mu_text_make(
                 drill->scope->arena,
                 "a ban excludes this node; if it is left over, run \"muster resource clear %s\"",

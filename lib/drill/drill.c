@@ -28,15 +28,6 @@ matrix_index(const struct mu_drill_scope *scope, uint32_t resource, uint32_t nod
 }
 
 bool
-mu_drill_is_within_resource(const struct mu_config *config, uint32_t resource, uint32_t outer)
-{
-    while (resource != MU_CONFIG_NONE && resource != outer) {
-        resource = config->resources[resource].parent;
-    }
-    return resource != MU_CONFIG_NONE;
-}
-
-bool
 mu_drill_covers_resource(const struct mu_config *config, uint32_t resource)
 {
     const struct mu_config_resource *one = &config->resources[resource];
@@ -242,7 +233,7 @@ unmarked_member_find(const struct mu_config *config, const bool *is_marked, uint
                      uint32_t *index)
 {
     while (*index < config->resources_count &&
-           (is_marked[*index] || !mu_drill_is_within_resource(config, *index, outer))) {
+           (is_marked[*index] || !mu_config_is_descendant(config, *index, outer))) {
         ++*index;
     }
     return *index < config->resources_count;
@@ -261,7 +252,7 @@ prerequisites_mark(const struct mu_drill_scope *scope, uint32_t resource, struct
         for (size_t i = 0; i < scope->edges.count; i++) {
             const struct mu_drill_edge *edge = &scope->edges.items[i];
             bool applies = edge->is_ordered &&
-                           mu_drill_is_within_resource(config, queue.items[at], edge->dependent);
+                           mu_config_is_descendant(config, queue.items[at], edge->dependent);
 
             for (uint32_t k = 0;
                  applies && unmarked_member_find(config, is_marked, edge->primary, &k);) {

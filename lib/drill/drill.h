@@ -50,9 +50,6 @@ bool mu_drill_is_placement_current(const struct mu_drill_scope *scope, uint32_t 
  * that is neither a fence device nor a connection. */
 bool mu_drill_covers_resource(const struct mu_config *config, uint32_t resource);
 
-/* Returns whether 'resource' is 'outer' or a part of it. */
-bool mu_drill_is_within_resource(const struct mu_config *config, uint32_t resource, uint32_t outer);
-
 /* Returns the node that the others are compared with: the first one with the highest role. It is
  * MU_CONFIG_NONE if the resource is stopped. */
 uint32_t mu_drill_find_reference_node(const struct mu_drill_scope *scope, uint32_t resource);

@@ -18,6 +18,15 @@ mu_config_find_resource(const struct mu_config *config, const char *id)
     return mu_index_find(&config->resources_index, id);
 }
 
+bool
+mu_config_is_descendant(const struct mu_config *config, uint32_t index, uint32_t outer)
+{
+    while (index != MU_CONFIG_NONE && index != outer) {
+        index = config->resources[index].parent;
+    }
+    return index != MU_CONFIG_NONE;
+}
+
 uint32_t
 mu_config_outermost(const struct mu_config *config, uint32_t index)
 {

@@ -487,6 +487,9 @@ uint32_t mu_config_find_resource(const struct mu_config *config,
 /* Returns the index of the outermost resource that 'index' is in, or 'index'. */
 uint32_t mu_config_outermost(const struct mu_config *config, uint32_t index);
 
+/* Returns whether the resource at 'index' is the one at 'outer', or a part of it. */
+bool mu_config_is_descendant(const struct mu_config *config, uint32_t index, uint32_t outer);
+
 /* Tells whether an agent stands for the connection to a remote node. As a
  * program it can do nothing but fail. Texts may be null. */
 bool mu_config_is_connection(const char *provider, const char *type);

@@ -6,29 +6,21 @@
 #include "model/rule.h"
 
 static bool
-is_within(const struct mu_config *config, uint32_t resource, uint32_t other)
-{
-    while (resource != MU_CONFIG_NONE && resource != other) {
-        resource = config->resources[resource].parent;
-    }
-    return resource != MU_CONFIG_NONE;
-}
-
-static bool
 is_about(const struct mu_config *config, const struct mu_config_location *location,
          uint32_t primitive)
 {
-    if (location->resource != MU_CONFIG_NONE && is_within(config, primitive, location->resource)) {
+    if (location->resource != MU_CONFIG_NONE &&
+        mu_config_is_descendant(config, primitive, location->resource)) {
         return true;
     }
     for (uint32_t i = 0; i < location->matches_count; i++) {
-        if (is_within(config, primitive, location->matches[i].resource)) {
+        if (mu_config_is_descendant(config, primitive, location->matches[i].resource)) {
             return true;
         }
     }
     for (uint32_t i = 0; i < location->sets_count; i++) {
         for (uint32_t k = 0; k < location->sets[i].resources_count; k++) {
-            if (is_within(config, primitive, location->sets[i].resources[k])) {
+            if (mu_config_is_descendant(config, primitive, location->sets[i].resources[k])) {
                 return true;
             }
         }

@@ -43,7 +43,7 @@ outlasts_move(const struct mu_config *config, const struct mu_overrides *overrid
 {
     return MU_ANY(one, overrides->items, overrides->count,
                   one->is_once && one->role != MU_ROLE_PROMOTED &&
-                      !mu_intent_is_descendant(config, action->primitive, one->resource));
+                      !mu_config_is_descendant(config, action->primitive, one->resource));
 }
 
 static bool
@@ -395,7 +395,7 @@ is_moved_away(const struct mu_plan_step *step, const struct mu_override *move,
                                 : action->node;
 
     return target != action->node &&
-           mu_intent_is_descendant(config, action->primitive, move->resource) &&
+           mu_config_is_descendant(config, action->primitive, move->resource) &&
            MU_ANY(one, step->plan->actions, step->plan->actions_count,
                   places_resource(one) && one->primitive == action->primitive &&
                       one->node == target);

@@ -15,15 +15,6 @@ struct places {
 };
 
 bool
-mu_intent_is_descendant(const struct mu_config *config, uint32_t primitive, uint32_t resource)
-{
-    while (primitive != MU_CONFIG_NONE && primitive != resource) {
-        primitive = config->resources[primitive].parent;
-    }
-    return primitive != MU_CONFIG_NONE;
-}
-
-bool
 mu_intent_is_multi_instance(const struct mu_config *config, uint32_t resource)
 {
     const struct mu_config_resource *top =
@@ -50,7 +41,7 @@ placements_collect(const struct mu_override *override, const struct mu_snapshot 
         const struct mu_plan_placement *one = &plan->before[i];
         uint32_t host;
 
-        if (!mu_intent_is_descendant(config, one->primitive, override->resource)) {
+        if (!mu_config_is_descendant(config, one->primitive, override->resource)) {
             continue;
         }
         places.is_changing = places.is_changing || one->is_pending;
@@ -70,7 +61,7 @@ placements_collect(const struct mu_override *override, const struct mu_snapshot 
 
         places.is_changing = places.is_changing ||
                              (one->kind == MU_ACTION_RESOURCE && is_state_change(one->task) &&
-                              mu_intent_is_descendant(config, one->primitive, override->resource));
+                              mu_config_is_descendant(config, one->primitive, override->resource));
     }
     return places;
 }

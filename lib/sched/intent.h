@@ -30,10 +30,6 @@ enum mu_intent_progress mu_intent_evaluate(struct mu_arena *arena,
                                            const struct mu_snapshot *snapshot,
                                            const struct mu_plan *plan, bool is_idle);
 
-/* Returns whether the primitive at index 'primitive' is the resource at index
- * 'resource' or in it. */
-bool mu_intent_is_descendant(const struct mu_config *config, uint32_t primitive, uint32_t resource);
-
 /* Returns the node of 'one', which is among the placements 'all'; for a part of a bundle, the node
  * of its container. */
 uint32_t mu_intent_find_host_node(const struct mu_snapshot *snapshot,

@@ -8,7 +8,7 @@ static bool
 matches_resource_and_role(const struct mu_config *config, const struct mu_tree_item *instance,
                           uint32_t resource, enum mu_role role)
 {
-    return mu_intent_is_descendant(config, instance->index, resource) &&
+    return mu_config_is_descendant(config, instance->index, resource) &&
            (role != MU_ROLE_PROMOTED || instance->role == MU_ROLE_PROMOTED);
 }
 

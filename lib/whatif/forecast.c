@@ -21,7 +21,7 @@ is_of(const struct mu_forecast *forecast, const struct mu_plan_placement *placem
     uint32_t resource = mu_config_find_resource(config, id);
 
     return resource != MU_CONFIG_NONE &&
-           mu_intent_is_descendant(config, placement->primitive, resource);
+           mu_config_is_descendant(config, placement->primitive, resource);
 }
 
 const char *
@@ -139,7 +139,7 @@ there_text(const struct mu_forecast *forecast, uint32_t resource, uint32_t place
         uint32_t config = plan->instances[i].config;
 
         if (config == MU_CONFIG_NONE ||
-            !mu_intent_is_descendant(forecast->snapshot->config, config, resource)) {
+            !mu_config_is_descendant(forecast->snapshot->config, config, resource)) {
             continue;
         }
         if (forecast->is_promoted && plan->instances[i].node == place) {

@@ -275,7 +275,7 @@ matches_resource(const struct cleanup *cleanup, const char *id, size_t length)
         *strrchr(name, ':') = '\0';
         at = mu_config_find_resource(cleanup->config, name);
     }
-    return at != MU_CONFIG_NONE && mu_intent_is_descendant(cleanup->config, at, cleanup->resource);
+    return at != MU_CONFIG_NONE && mu_config_is_descendant(cleanup->config, at, cleanup->resource);
 }
 
 static void

@@ -78,7 +78,7 @@ mu_forecast_return(struct mu_tool *tool, const struct mu_doc *cib,
 
         if (!*ret_why && one->cause && one->op.resource &&
             (one->task == MU_TASK_STOP || one->task == MU_TASK_MIGRATE_TO) &&
-            mu_intent_is_descendant(
+            mu_config_is_descendant(
                 snapshot->config, one->primitive,
                 mu_config_find_resource(snapshot->config, id))) {
             *ret_why = one->cause;

@@ -59,9 +59,8 @@ resource_or_node_select(struct drill *drill, const char *name)
         run->resources = mu_arena_new(arena, bool, config->resources_count);
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        if (mu_drill_covers_resource(config, i) &&
-            (mu_drill_is_within_resource(config, i, outer) ||
-             mu_drill_is_within_resource(config, outer, i))) {
+        if (mu_drill_covers_resource(config, i) && (mu_config_is_descendant(config, i, outer) ||
+                                                    mu_config_is_descendant(config, outer, i))) {
             run->resources[i] = true;
             is_covered = true;
         }

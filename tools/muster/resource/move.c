@@ -288,7 +288,7 @@ score_check(struct mu_tool *tool, const struct mu_forecast *forecast, const stru
         int32_t score;
 
         if (!mu_update_replica_is_replica(&now, one) || one->role == MU_ROLE_PROMOTED ||
-            !mu_intent_is_descendant(snapshot->config, one->primitive, resource) ||
+            !mu_config_is_descendant(snapshot->config, one->primitive, resource) ||
             strcmp(snapshot->status->nodes[mu_update_replica_host(&now, one->node)].name,
                    place->node) != 0) {
             continue;
