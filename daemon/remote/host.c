@@ -24,7 +24,6 @@
 #include "daemon/services/notify.h"
 #include "daemon/services/startup.h"
 #include "daemon/services/unit_job.h"
-#include "remote/link_pause.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 

@@ -11,7 +11,6 @@
 #include "model/remote_lease.h"
 #include "node/core_private.h"
 #include "node/work.h"
-#include "remote/link_pause.h"
 #include "replica/safety.h"
 
 /* The first BEAT frames that may hasten a grant: the watchdog is opened, then the node armed. */
@@ -54,7 +53,7 @@ heartbeat_send(struct mu_core *core, struct mu_core_link *link, bool has_sent_em
     const struct mu_state_node *node = mu_state_find_node(&core->state, link->node_id);
     struct mu_link_frame frame = {.type = MU_LINK_BEAT, .beat.is_empty = has_sent_empty};
 
-    mu_link_set_pause(&frame.beat, core->state.pause_ms);
+    frame.beat.pause_ms = core->state.pause_ms;
     lease_grant_if_confirmed(core, &link->lease);
     if (node && node->executor_id == core->node_id && core->state.is_quorate) {
         /* A longer lease needs a new round, by which the other members know of its length. */

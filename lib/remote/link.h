@@ -102,9 +102,13 @@ struct mu_link_beat {
     uint64_t number;            /* R: counts up. E: the BEAT from which a lease runs; or 0. */
     struct mu_link_terms terms; /* R: in force. E: granted, unless 'number' is 0. */
     bool is_empty;              /* Nothing runs on the node, and nothing is about to. */
-    uint64_t received_count;    /* R: the BEAT frames that it has read on this link. */
-    const char *fault;          /* R: why the wanted terms are not in force; or empty. */
-    bool has_watchdog;          /* R: it has tried to open its watchdog. */
+    /* Each direction has its own field at this place of the frame. */
+    union {
+        uint64_t received_count; /* R: the BEAT frames that it has read on this link. */
+        uint64_t pause_ms;       /* E: see model/pause.h. Release 0.4 sends 0, and ignores it. */
+    };
+    const char *fault; /* R: why the wanted terms are not in force; or empty. */
+    bool has_watchdog; /* R: it has tried to open its watchdog. */
     struct mu_link_watchdog watchdog;
 };
 

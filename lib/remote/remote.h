@@ -161,6 +161,9 @@ const char *mu_remote_check_watchdog_test(const struct mu_remote *remote);
 /* Returns the longest pause that the watchdog allows; 0 if it is not open. */
 int64_t mu_remote_get_watchdog_pause_ms(const struct mu_remote *remote);
 
+/* Returns the pause in the newest BEAT of an executor, or 0. */
+int64_t mu_remote_get_pause_ms(const struct mu_remote *remote);
+
 /* Returns whether an executor commands the node now. */
 bool mu_remote_is_connected(const struct mu_remote *remote);
 

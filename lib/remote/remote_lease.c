@@ -8,7 +8,6 @@
 
 #include "model/remote_lease.h"
 #include "base/text.h"
-#include "remote/link_pause.h"
 #include "remote/remote_private.h"
 
 static const int64_t FEED_MS = 1000;
@@ -155,7 +154,7 @@ mu_remote_lease_on_heartbeat(struct mu_remote *remote, const struct mu_link_beat
 {
     struct mu_remote_lease *lease = &remote->lease;
 
-    lease->pause_ms = mu_link_get_pause_ms(beat);
+    lease->pause_ms = beat->pause_ms <= UINT32_MAX ? (int64_t)beat->pause_ms : 0;
     if (!beat->is_empty) {
         mu_remote_lease_mark_busy(remote);
     } else if (!lease->is_jobs_busy && !mu_remote_operations_are_busy(remote)) {
