@@ -42,15 +42,20 @@ mu_crash_loop_get_record(const struct mu_core *core)
 /* Each further failure omits more. A member can fail on the configuration too, for example in an
  * alert or a health check. It first tries both kinds of suspension, which affect the cluster less.
  */
-static unsigned
+static struct mu_state_omission
 omission_choose(const struct mu_event_boot *event)
 {
     const uint32_t first = event->has_crashed_loading ? CRASHES_MAX - 1 : CRASHES_MAX + 2;
+    struct mu_state_omission omission = {0};
 
-    if (event->crashes_count <= first) {
-        return event->crashes_count == first ? MU_OMISSION_EARLIER : MU_OMISSION_NONE;
+    if (event->crashes_count == first) {
+        omission.earlier = MU_OMISSION_CONSTRAINTS;
+    } else if (event->crashes_count > first) {
+        omission.current =
+            event->crashes_count > CRASHES_MAX ? MU_OMISSION_DETAILS : MU_OMISSION_CONSTRAINTS;
+        omission.earlier = omission.current;
     }
-    return MU_OMISSION_ALL | (event->crashes_count > CRASHES_MAX ? MU_OMISSION_DETAILS : 0);
+    return omission;
 }
 
 void
@@ -78,7 +83,6 @@ static bool
 model_restore(struct mu_core *core)
 {
     struct mu_state *state = &core->state;
-    const unsigned omission = MU_OMISSION_EARLIER | (state->omission & MU_OMISSION_DETAILS);
 
     if (!mu_omission_affects_current(state)) {
         return true;
@@ -87,7 +91,7 @@ model_restore(struct mu_core *core)
         struct mu_arena *arena = mu_arena_new_child(&core->scratch, state->config_arena->size_max);
         struct mu_state trial = *state;
 
-        trial.omission = omission;
+        trial.omission.current = MU_OMISSION_NONE;
         trial.config_arena = arena;
         if (mu_state_set_config(&trial, state->config_xml, NULL) < 0) {
             return false;
@@ -96,7 +100,7 @@ model_restore(struct mu_core *core)
         mu_arena_adopt(state->config_arena, arena);
         state->config = trial.config;
     }
-    state->omission = omission;
+    state->omission.current = MU_OMISSION_NONE;
     return true;
 }
 

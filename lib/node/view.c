@@ -42,7 +42,7 @@ enum rank { /* Who may coordinate. */
 static void
 state_give_up(struct mu_core *core)
 {
-    const enum mu_state_omission omission = core->state.omission;
+    const struct mu_state_omission omission = core->state.omission;
 
     core->membership.is_hot = false;
     core->membership.shows_stored = false;

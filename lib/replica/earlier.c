@@ -22,8 +22,8 @@ mu_earlier_parse(struct mu_arena *arena, const struct mu_state *state, struct mu
     if (mu_doc_parse(xml, &doc, &err) < 0) {
         return NULL;
     }
-    r = state->omission != MU_OMISSION_NONE
-            ? mu_omission_read(arena, state, doc, &config, &err)
+    r = state->omission.earlier != MU_OMISSION_NONE
+            ? mu_omission_read(arena, state->omission.earlier, doc, &config, &err)
             : mu_config_read(arena, doc, MU_CONFIG_LENIENT, &config, &err);
     mu_doc_free(doc);
     return r < 0 ? NULL : config;

@@ -9,21 +9,18 @@
 #include "model/config_partial.h"
 #include "replica/state.h"
 
-/* A flag in 'state->omission': more than the constraints is omitted. */
-#define MU_OMISSION_DETAILS 4U
-
 static inline bool
 mu_omission_affects_current(const struct mu_state *state)
 {
-    return (state->omission & MU_OMISSION_ALL) != 0;
+    return state->omission.current != MU_OMISSION_NONE;
 }
 
 /* Can modify 'doc'. */
 MU_NODISCARD static inline int
-mu_omission_read(struct mu_arena *arena, const struct mu_state *state, struct mu_doc *doc,
+mu_omission_read(struct mu_arena *arena, enum mu_omission omission, struct mu_doc *doc,
                  const struct mu_config **ret_config, struct mu_errbuf *err)
 {
-    if (state->omission & MU_OMISSION_DETAILS) {
+    if (omission == MU_OMISSION_DETAILS) {
         mu_config_partial_strip(doc);
     }
     return mu_config_partial_read(arena, doc, ret_config, err);

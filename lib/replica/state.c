@@ -126,7 +126,7 @@ mu_state_set_config(struct mu_state *state, struct mu_span xml,
     mu_arena_reset(state->config_arena);
     state->config = NULL;
     r = mu_omission_affects_current(state)
-            ? mu_omission_read(state->config_arena, state, doc, &config, err)
+            ? mu_omission_read(state->config_arena, state->omission.current, doc, &config, err)
             : mu_config_read_old(state->config_arena, doc, &config, err);
     mu_doc_free(doc);
     if (r < 0) {

@@ -415,11 +415,17 @@ struct mu_state_queue {
     uint32_t tail;
 };
 
-/* The revisions that a replica reads without their constraints; see node/crash_loop.h. */
-enum mu_state_omission {
+/* What the model of a revision lacks. */
+enum mu_omission {
     MU_OMISSION_NONE,
-    MU_OMISSION_EARLIER,
-    MU_OMISSION_ALL,
+    MU_OMISSION_CONSTRAINTS,
+    MU_OMISSION_DETAILS, /* Also all that mu_config_partial_strip() removes. */
+};
+
+/* See node/crash_loop.h. */
+struct mu_state_omission {
+    enum mu_omission current;
+    enum mu_omission earlier; /* It is never less than 'current'. */
 };
 
 struct mu_state {
@@ -443,7 +449,7 @@ struct mu_state {
     /* The configuration: content, and its place in the history. */
     struct mu_span config_xml; /* A <configuration> element. */
     struct mu_digest config_digest; /* Of those bytes. */
-    enum mu_state_omission omission; /* It is local, and mu_state_decode() keeps it. */
+    struct mu_state_omission omission; /* It is local, and mu_state_decode() keeps it. */
     int64_t admin_epoch;
     int64_t config_epoch;      /* "epoch" of the CIB: counts changes. */
     uint64_t config_view_epoch; /* Epoch in which it was accepted. */

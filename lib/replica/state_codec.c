@@ -725,7 +725,7 @@ mu_state_decode(struct mu_state *state, struct mu_span bytes)
 {
     struct mu_reader reader;
     struct mu_archive archive = {.reader = &reader};
-    const enum mu_state_omission omission = state->omission;
+    const struct mu_state_omission omission = state->omission;
     struct mu_span xml;
 
     mu_state_init(state, state->arena, state->config_arena);

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "replica/omission.h"
 #include "base/array.h"
 #include "base/panic.h"
 #include "replica/apply.h"
@@ -31,8 +30,9 @@ mu_state_dump_encode(const struct mu_state *state, uint32_t coordinator,
     mu_writer_u32(&writer, coordinator);
     mu_writer_span(&writer, mu_state_encode(state, arena));
     /* A command would fail on the same constraints as the daemon. */
-    if (state->omission != MU_OMISSION_NONE) {
-        mu_writer_u32(&writer, state->omission);
+    if (state->omission.earlier != MU_OMISSION_NONE) {
+        mu_writer_u32(&writer, state->omission.current);
+        mu_writer_u32(&writer, state->omission.earlier);
     }
     return mu_writer_get(&writer);
 }
@@ -45,7 +45,8 @@ mu_state_dump_decode(struct mu_span bytes, const char *version,
     struct mu_reader reader;
     struct mu_span theirs;
     struct mu_span encoded;
-    uint32_t omission = MU_OMISSION_NONE;
+    uint32_t current = MU_OMISSION_NONE;
+    uint32_t earlier = MU_OMISSION_NONE;
 
     if (bytes.size < length || memcmp(bytes.data, MAGIC, length) != 0) {
         return -EBADMSG;
@@ -61,14 +62,16 @@ mu_state_dump_decode(struct mu_span bytes, const char *version,
     *ret_coordinator = mu_reader_u32(&reader);
     encoded = mu_reader_span(&reader);
     if (reader.size > 0) {
-        omission = mu_reader_u32(&reader);
-        reader.has_failed |= (omission & ~MU_OMISSION_DETAILS) != MU_OMISSION_EARLIER &&
-                             (omission & ~MU_OMISSION_DETAILS) != MU_OMISSION_ALL;
+        current = mu_reader_u32(&reader);
+        earlier = mu_reader_u32(&reader);
+        reader.has_failed |=
+            earlier == MU_OMISSION_NONE || earlier > MU_OMISSION_DETAILS || current > earlier;
     }
     if (reader.has_failed || reader.size > 0) {
         return -EBADMSG;
     }
-    state->omission = (enum mu_state_omission)omission;
+    state->omission.current = (enum mu_omission)current;
+    state->omission.earlier = (enum mu_omission)earlier;
     return mu_state_decode(state, encoded);
 }
 
