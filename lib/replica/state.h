@@ -345,7 +345,7 @@ struct mu_state_new_agent {
     int64_t store_ms; /* Cluster time from which the disks keep it; 0: they do. */
 };
 
-/* A stop of such an agent that has failed. */
+/* A stop that has failed. */
 struct mu_state_block {
     uint64_t key; /* That of the agent. */
     uint32_t node_id;
@@ -361,6 +361,9 @@ struct mu_state_unproven {
     struct mu_state_block *blocks;
     uint32_t blocks_count;
     uint32_t blocks_capacity;
+    struct mu_state_block *failed_stops; /* Of any agent. They outlast a fencing, but on no disk. */
+    uint32_t failed_stops_count;
+    uint32_t failed_stops_capacity;
 };
 
 /* Requests that were carried out; a repetition is not carried out again. */

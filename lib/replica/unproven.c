@@ -242,6 +242,8 @@ abandonment_trace(struct mu_apply *apply, uint32_t node_id, const char *resource
 void
 mu_unproven_retry_changed(struct mu_apply *apply)
 {
+    MU_KEEP_IF(one, apply->state->unproven.failed_stops, apply->state->unproven.failed_stops_count,
+               !is_obsolete(apply->state, one));
     for (uint32_t i = apply->state->unproven.blocks_count; i-- > 0;) {
         const struct mu_state_block *block = &apply->state->unproven.blocks[i];
 
@@ -356,33 +358,34 @@ key_remove(struct mu_state_unproven *list, uint64_t key)
 }
 
 /* Lists an agent again if a fencing has not helped, because the next one would not either. The
- * history ends with the fencing, so a row with a key for the node remembers the failed stop, until
- * the resource is seen stopped or is started there. */
+ * history ends with the fencing, so a row remembers the failed stop, until the resource is seen
+ * stopped or is started on that node. */
 static void
 proof_reconsider(struct mu_apply *apply, const struct mu_state_history *entry)
 {
     struct mu_state *state = apply->state;
     struct mu_state_unproven *list = &state->unproven;
-    uint64_t key;
-    uint64_t node_key;
+    struct mu_state_block stop = {.node_id = entry->node_id, .resource = entry->op.resource};
+    struct mu_state_block *former;
 
-    if ((list->agents_count == 0 && !is_failed_stop(entry)) ||
+    if ((list->failed_stops_count == 0 && !is_failed_stop(entry)) ||
         mu_state_level(state) < MU_FEATURE_UNPROVEN) {
         return;
     }
-    key = key_make(entry->op.resource, entry->agent);
-    node_key = key ^ entry->node_id;
-    if (is_failed_stop(entry)) {
-        if (key_find(list, node_key) && has_survived_fencing(state, entry) &&
-            !has_own_recovery(apply, entry)) {
-            key_add(state, key);
-        } else {
-            key_add(state, node_key);
+    stop.key = key_make(entry->op.resource, entry->agent);
+    former = MU_FIND(one, list->failed_stops, list->failed_stops_count,
+                     one->key == stop.key && one->node_id == stop.node_id);
+    if (!is_failed_stop(entry)) {
+        if (former && (entry->rc == MU_RC_NOT_RUNNING ||
+                       mu_names_is_among(entry->op.name, "start stop migrate_from"))) {
+            *former = list->failed_stops[--list->failed_stops_count];
         }
-    } else if (key_find(list, node_key) &&
-               (entry->rc == MU_RC_NOT_RUNNING ||
-                mu_names_is_among(entry->op.name, "start stop migrate_from"))) {
-        key_remove(list, node_key);
+    } else if (!former) {
+        MU_ROWS_ROOM(state->arena, list->failed_stops, list->failed_stops_count,
+                     list->failed_stops_capacity);
+        list->failed_stops[list->failed_stops_count++] = stop;
+    } else if (has_survived_fencing(state, entry) && !has_own_recovery(apply, entry)) {
+        key_add(state, stop.key);
     }
 }
 
@@ -713,4 +716,6 @@ mu_unproven_visit(struct mu_archive *archive, struct mu_state_unproven *list)
     mu_archive_u64(archive, &list->serial);
     MU_ARCHIVE_ROWS(archive, list->agents, list->agents_count, list->agents_capacity, agent_visit);
     MU_ARCHIVE_ROWS(archive, list->blocks, list->blocks_count, list->blocks_capacity, block_visit);
+    MU_ARCHIVE_ROWS(archive, list->failed_stops, list->failed_stops_count,
+                    list->failed_stops_capacity, block_visit);
 }
