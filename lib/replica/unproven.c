@@ -22,8 +22,11 @@
 /* A resource that starts within this time costs no write to disk. */
 static const int64_t STORE_DELAY_MS = 2000;
 
-/* A resource whose monitor has succeeded for this long is in service, whoever has started it. */
+/* For so long after its probe, an error of a script's monitor might come from work on the script.
+ */
 static const int64_t PROBATION_MS = 3600000;
+
+enum { OCF_ERR_GENERIC = 1 };
 
 static uint64_t
 key_make(const char *resource, struct mu_agent_spec agent)
@@ -553,14 +556,25 @@ repeats_probe(const struct mu_state *state, const struct mu_state_history *entry
            last->rc != MU_RC_NOT_RUNNING && !mu_names_is_among(last->op.name, "start migrate_from");
 }
 
-/* Returns whether this monitor has seen the end of what a probe had found running. */
+/* Other exit codes mean that the agent or its configuration is broken. */
+static bool
+shows_service_failure(const struct mu_state_history *entry)
+{
+    return entry->status == MU_OP_STATUS_TIMEOUT ||
+           (entry->status == MU_OP_STATUS_DONE && entry->rc == OCF_ERR_GENERIC);
+}
+
+/* Returns whether this monitor has seen the end of what a probe had found running. Time alone
+ * proves nothing, because a broken script can report "running" for ever. */
 static bool
 contradicts_probe(const struct mu_state *state, const struct mu_state_history *entry)
 {
     const struct mu_state_history *last =
         mu_evidence_find_last_op(state, entry->node_id, entry->op.resource);
 
-    return entry->status == MU_OP_STATUS_DONE && entry->rc == MU_RC_NOT_RUNNING && last &&
+    return last &&
+           ((entry->status == MU_OP_STATUS_DONE && entry->rc == MU_RC_NOT_RUNNING) ||
+            (shows_service_failure(entry) && state->wall_ms - last->changed_ms >= PROBATION_MS)) &&
            mu_text_equal(last->op.name, "monitor") && shows_running(last) &&
            !mu_evidence_is_presumed(state, last) && !mu_evidence_has_former_agent(state, last);
 }
@@ -612,33 +626,9 @@ has_block(const struct mu_state_unproven *list, uint64_t key)
     return MU_ANY(block, list->blocks, list->blocks_count, block->key == key);
 }
 
-/* A monitor reports only changes, so no result marks the end of the probation. */
-static void
-probations_end(struct mu_state *state, const struct mu_state_node_history *history)
-{
-    for (uint32_t i = 0; i < history->count; i++) {
-        const struct mu_state_history *row = &history->rows[i];
-        const struct mu_state_new_agent *agent;
-
-        if (row->slot != MU_SLOT_RECURRING || state->wall_ms - row->changed_ms < PROBATION_MS ||
-            !shows_running(row) || !repeats_probe(state, row)) {
-            continue;
-        }
-        agent = agent_find(state, row->op.resource, row->agent);
-        if (agent && !has_block(&state->unproven, agent->key) && !was_fenced_for(state, 0, row) &&
-            !may_be_found_twice(state, row)) {
-            key_remove(&state->unproven, agent->key);
-            state->unproven.serial++;
-        }
-    }
-}
-
 void
 mu_unproven_on_tick(struct mu_state *state)
 {
-    for (uint32_t i = 0; state->unproven.agents_count > 0 && i < state->nodes_count; i++) {
-        probations_end(state, mu_state_node_history(state, state->nodes[i].id));
-    }
     for (uint32_t i = 0; i < state->unproven.agents_count; i++) {
         struct mu_state_new_agent *agent = &state->unproven.agents[i];
 
