@@ -14,6 +14,7 @@
  *                          twice in a split
  *   boot NODE...|all       they get power
  *   install NODE LEVEL     its next daemon announces that feature level; 0: the newest
+ *   crashed NODE COUNT     its next daemon finds so many failures while loading
  *   configure NODE FILE    a client of the node asks for a configuration
  *   set NODE cluster|RESOURCE NAME VALUE
  *                          it asks for the same one with an option more: a
@@ -755,6 +756,8 @@ act(struct script *script, char **words, unsigned count)
         switch_power(script, words, count, mu_sim_node_power_off);
     } else if (is_command(words, count, "install", 3)) {
         sim->nodes[node_of(script, words[1])].feature_level = (uint32_t)strtoul(words[2], NULL, 10);
+    } else if (is_command(words, count, "crashed", 3)) {
+        sim->nodes[node_of(script, words[1])].crashes_count = (uint32_t)strtoul(words[2], NULL, 10);
     } else if (is_command(words, count, "damage", 2)) {
         mu_sim_disk_damage(sim, node_of(script, words[1]));
     } else if (is_command(words, count, "disk", 3)) {

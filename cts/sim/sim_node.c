@@ -238,6 +238,8 @@ mu_sim_node_start(struct mu_sim *sim, uint32_t node)
     event.boot.is_two_node = sim->options.ring.votes.kind == MU_SIM_QUORUM_TWO_NODE;
     event.boot.cluster_name = "sim";
     event.boot.watchdog_ms = sim->options.watchdog_ms;
+    event.boot.crashes_count = self->crashes_count;
+    event.boot.has_crashed_loading = self->crashes_count > 0;
     event.boot.feature_level = self->feature_level;
     mu_sim_agent_moved(sim, node, &event.boot);
     mu_sim_remote_moved(sim, node, &event.boot.moved, &event.boot.moved_count);

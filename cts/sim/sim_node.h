@@ -49,6 +49,7 @@ struct mu_sim_node {
     struct mu_core *core; /* Null: it does not run. */
     uint64_t generation;  /* Counts starts; the incarnation as well. */
     uint32_t pid;
+    uint32_t crashes_count; /* The failures while loading that its next daemon finds recorded. */
     uint32_t feature_level; /* Of the version that is installed. */
     bool is_ended; /* Its own wish: nobody restarts it until the
                       operator does. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "node/crash_loop.h"
 
+#include "base/array.h"
 #include "base/text.h"
 #include "node/core_private.h"
 #include "replica/omission.h"
@@ -132,6 +133,29 @@ record_update(struct mu_core *core)
     }
 }
 
+/* A member that has just joined might not have published its omission yet. One with a higher
+ * feature level could not take over as the coordinator. */
+static bool
+is_whole_peer(const struct mu_core *core, const struct mu_group_member *peer)
+{
+    const struct mu_state *state = &core->state;
+    const struct mu_state_member *member = mu_state_find_member(state, peer->node_id);
+    const struct mu_state_node *node = mu_state_find_node(state, peer->node_id);
+
+    return member && node && node->id != core->node_id && mu_view_has_ring_node(core, node->id) &&
+           member->feature_level <= core->feature_level && node->state == MU_NODE_STATE_ACTIVE &&
+           state->wall_ms - node->since_ms > RESEND_MS &&
+           !mu_omission_is_published(state, node->id);
+}
+
+bool
+mu_crash_loop_must_yield(const struct mu_core *core)
+{
+    return mu_omission_affects_current(&core->state) && !core->is_shutting &&
+           MU_ANY(peer, core->membership.members, core->membership.members_count,
+                  is_whole_peer(core, peer));
+}
+
 void
 mu_crash_loop_consider(struct mu_core *core)
 {
@@ -140,6 +164,11 @@ mu_crash_loop_consider(struct mu_core *core)
     struct mu_pair wanted = {.name = MU_SUSPENSION_ATTRIBUTE};
 
     if (!self) {
+        return;
+    }
+    if (mu_crash_loop_must_yield(core) && mu_view_coordinator(core) == core->node_id) {
+        mu_view_rejoin(core, "this node has loaded only a part of the configuration, so another "
+                             "node must become the coordinator");
         return;
     }
     record_update(core);

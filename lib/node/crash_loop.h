@@ -38,6 +38,10 @@ void mu_crash_loop_consider(struct mu_core *core);
  * partition then relies on this one to stop its resources. */
 void mu_crash_loop_request_retry(struct mu_core *core);
 
+/* Returns whether this replica is reduced, and a member in the ring has the whole model. The states
+ * can then differ, and this one must be neither the source of a view nor the coordinator's. */
+bool mu_crash_loop_must_yield(const struct mu_core *core);
+
 enum mu_suspension mu_crash_loop_get_suspension(const struct mu_core *core);
 
 /* Returns what the next daemon gets in its BOOT event, apart from a failure of this one. */

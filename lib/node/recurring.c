@@ -347,6 +347,9 @@ recurring_run(struct mu_core *core, struct mu_agents *agents, struct mu_core_rec
         !mu_recurring_is_current(core, agents->node_id, op)) {
         return;
     }
+    if (core->state.omission.current == MU_OMISSION_DETAILS) {
+        return; /* Without its timeout and some parameters, it could fail on a healthy resource. */
+    }
     is_cached = !agents->link && mu_param_cache_get(core, op, &planned, &planned_count);
     if (!is_cached && !has_joined(core, agents->node_id)) {
         return; /* With fewer meta attributes, its agent might find a fault where none is. */

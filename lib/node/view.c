@@ -119,6 +119,9 @@ mu_view_ring(struct mu_core *core, const struct mu_event_ring *event)
     }
     core->membership.ring_nodes_count = event->ring_nodes_count;
     members_set(core, event->members, event->members_count);
+    if (mu_crash_loop_must_yield(core)) {
+        state_give_up(core);
+    }
     core->membership.is_quorum_known = core->membership.quorum_ring.node == core->membership.ring.node &&
                             core->membership.quorum_ring.seq == core->membership.ring.seq;
     core->membership.is_objecting = false;

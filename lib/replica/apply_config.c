@@ -20,6 +20,7 @@
 #include "replica/failure_record.h"
 #include "replica/fence.h"
 #include "replica/inactive_set.h"
+#include "replica/omission.h"
 #include "replica/removed.h"
 #include "replica/revision.h"
 #include "replica/unproven.h"
@@ -47,10 +48,11 @@ nodes_count_check(const struct mu_state *state, const struct mu_config *config,
 }
 
 static int
-lease_check(const struct mu_apply *apply, const struct mu_config *config, struct mu_errbuf *err)
+lease_check(const struct mu_apply *apply, const struct mu_config *config,
+            const struct mu_config *former, struct mu_errbuf *err)
 {
     const char *fault = mu_state_level(apply->state) >= MU_FEATURE_RULES_0_3
-                            ? mu_lease_validate_change(apply->scratch, config, apply->state->config)
+                            ? mu_lease_validate_change(apply->scratch, config, former)
                             : NULL;
 
     if (fault) {
@@ -61,11 +63,11 @@ lease_check(const struct mu_apply *apply, const struct mu_config *config, struct
 
 static int
 health_checks_validate(const struct mu_apply *apply, const struct mu_config *config,
-                       struct mu_errbuf *err)
+                       const struct mu_config *former, struct mu_errbuf *err)
 {
     const char *fault =
         mu_state_level(apply->state) >= MU_FEATURE_HEALTH_CHECK
-            ? mu_health_check_validate_change(apply->scratch, config, apply->state->config)
+            ? mu_health_check_validate_change(apply->scratch, config, former)
             : NULL;
 
     if (fault) {
@@ -115,6 +117,27 @@ stateless_check(const struct mu_state *state, const struct mu_config *config, st
     return 0;
 }
 
+/* Returns the model whose faults a change may keep, or null. A reduced member knows fewer of them,
+ * and must not refuse what the others acknowledge, so all then use the smallest model. */
+static const struct mu_config *
+common_model_read(const struct mu_apply *apply)
+{
+    const struct mu_state *state = apply->state;
+    const struct mu_config *config = NULL;
+    struct mu_doc *doc;
+    int r;
+
+    if (!state->config || mu_state_level(state) < MU_FEATURE_REDUCED_BASE ||
+        !MU_ANY(member, state->members, state->members_count,
+                mu_omission_is_published(state, member->node_id)) ||
+        mu_doc_parse(state->config_xml, &doc, NULL) < 0) {
+        return state->config;
+    }
+    r = mu_omission_read(apply->scratch, MU_OMISSION_DETAILS, doc, &config, NULL);
+    mu_doc_free(doc);
+    return r < 0 ? NULL : config;
+}
+
 /* Reads the configuration in 'body', and keeps what was read for when it comes into
  * force. Sets '*ret_doc', which the caller frees, if it has parsed the whole text. */
 static int
@@ -123,6 +146,7 @@ config_read(struct mu_apply *apply, const struct mu_body_config *body, struct mu
 {
     const struct mu_state *state = apply->state;
     struct mu_apply_draft *draft = apply->draft;
+    const struct mu_config *former = common_model_read(apply);
     const struct mu_config *config;
     struct mu_doc *doc;
     int r;
@@ -136,7 +160,7 @@ config_read(struct mu_apply *apply, const struct mu_body_config *body, struct mu
         draft->incarnation = apply->sender_incarnation;
         draft->request = body->request;
         draft->has_part =
-            !absent_stateless_peer_find(state) &&
+            former == state->config && !absent_stateless_peer_find(state) &&
             mu_state_find_part(state, &draft->arena, body->xml, &draft->part);
         if (draft->has_part) {
             return 0;
@@ -146,17 +170,16 @@ config_read(struct mu_apply *apply, const struct mu_body_config *body, struct mu
     if (r < 0) {
         return r;
     }
-    r = mu_config_read_change(draft ? &draft->arena : apply->scratch, doc,
-                              state->config, &config, err);
+    r = mu_config_read_change(draft ? &draft->arena : apply->scratch, doc, former, &config, err);
     *ret_doc = doc;
     if (r == 0) {
         r = nodes_count_check(state, config, err);
     }
     if (r == 0) {
-        r = lease_check(apply, config, err);
+        r = lease_check(apply, config, former, err);
     }
     if (r == 0) {
-        r = health_checks_validate(apply, config, err);
+        r = health_checks_validate(apply, config, former, err);
     }
     if (r == 0) {
         r = stateless_check(state, config, err);

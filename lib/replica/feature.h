@@ -90,6 +90,8 @@ enum {
     /* Jobs have the extensions of job/job.h: several nodes, maps, and filters. */
     MU_FEATURE_JOB_EXTENSIONS = 9,
 
+    /* Beside a member with a reduced model, all replicas validate a change against such a model. */
+    MU_FEATURE_REDUCED_BASE = 10,
     /* A failed stop blocks a resource that has never run, and fences no node; see unproven.h. */
     MU_FEATURE_UNPROVEN = 10,
     /* A probe does not replace the presumption that another agent runs a removed resource. */

@@ -6,13 +6,25 @@
  *
  * Invariant: only the model is reduced. The text is stored and replicated whole. */
 
+#include "base/text.h"
 #include "model/config_partial.h"
 #include "replica/state.h"
+#include "sched/suspension.h"
 
 static inline bool
 mu_omission_affects_current(const struct mu_state *state)
 {
     return state->omission.current != MU_OMISSION_NONE;
+}
+
+/* Returns whether the daemon of a node has announced that its current model is reduced. */
+static inline bool
+mu_omission_is_published(const struct mu_state *state, uint32_t node_id)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, node_id);
+
+    return node && mu_text_equal_or_null(mu_state_get_attribute(node, MU_SUSPENSION_ATTRIBUTE),
+                                         MU_SUSPENSION_UNREAD);
 }
 
 /* Can modify 'doc'. */
