@@ -450,9 +450,21 @@ open_store(struct mu_driver *driver, struct mu_errbuf *err)
     }
     if (!error) {
         mu_crash_file_open(settings->run_folder);
-        error = mu_store_load(driver->store, &driver->content, err);
     }
     return error;
+}
+
+/* This follows open_guard(), because only an open watchdog can be disarmed. */
+static int
+load_store(struct mu_driver *driver, struct mu_errbuf *err)
+{
+    if (mu_crash_file_read().count >= MU_CRASH_LOOP_FINAL_COUNT) {
+        mu_errbuf_set(err, "musterd has failed repeatedly, even with a part of the configuration, "
+                           "and stays stopped; resources keep running; see DAEMON CANNOT START in "
+                           "muster-recovery(7)");
+        return -ENOTRECOVERABLE;
+    }
+    return mu_store_load(driver->store, &driver->content, err);
 }
 
 static void
@@ -1204,8 +1216,8 @@ mu_driver_new(const struct mu_driver_config *config,
               struct mu_driver **ret_driver, struct mu_errbuf *err)
 {
     static int (*const openers[])(struct mu_driver *driver, struct mu_errbuf *err) = {
-        open_store, open_guard,     open_exec,    open_alerts,  open_clients,   open_readings,
-        open_jobs,  open_transfers, open_sampler, open_archive, open_transport,
+        open_store,     open_guard, load_store,     open_exec,    open_alerts,  open_clients,
+        open_readings,  open_jobs,  open_transfers, open_sampler, open_archive, open_transport,
         mu_driver_ring_open};
     struct mu_driver *driver = calloc(1, sizeof(*driver));
     int error = 0;

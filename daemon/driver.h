@@ -34,6 +34,7 @@ enum mu_driver_exit {
     MU_DRIVER_EXIT_BUSY = 3,   /* Another musterd runs here. */
     MU_DRIVER_EXIT_AGAIN = MU_EFFECT_EXIT_AGAIN, /* Something changed that needs a new start. */
     MU_DRIVER_EXIT_RETIRED = 5, /* The state was another cluster's; run a new driver. */
+    MU_DRIVER_EXIT_CRASH_LOOP = 6, /* See MU_CRASH_LOOP_FINAL_COUNT. */
 };
 
 /* Opens the store, listens for clients, prepares agents, and starts to connect

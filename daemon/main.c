@@ -156,6 +156,9 @@ daemon_run(struct mu_loop *loop, const struct mu_settings *settings)
     error = error ? error : mu_driver_new(&config, &driver, &err);
     if (error) {
         mu_log(MU_TRACE_ERROR, "%s", err.text);
+        if (error == -ENOTRECOVERABLE) {
+            return MU_DRIVER_EXIT_CRASH_LOOP;
+        }
         return error == -EBUSY ? MU_DRIVER_EXIT_BUSY : MU_DRIVER_EXIT_FAILED;
     }
     mu_startup_write_pid(settings, "musterd");

@@ -198,6 +198,41 @@ class CrashLoop(LabTest):
         self.assertEqual(self.resource("web")["role"], "Started")
 
 
+class FatalConfiguration(LabTest):
+    example = TwoNodes.example
+
+    @classmethod
+    def make_lab(cls):
+        return Lab(2)
+
+    def test_the_daemons_give_up_and_start_from_an_earlier_revision(self):
+        self.done("configure", "primitive", "power", "stonith:fence_lab")
+        self.define("web")
+        self.define("faulty", more="meta target-role=Stopped")
+        running = self.lab.both("/run/*/Dummy-web*")
+        self.assertTrue(running)
+        for node in self.lab.nodes:
+            # A plain file stands in for the watchdog. The new crash file records nine failures.
+            self.lab.shell(node, r"""touch /run/dog; mkdir -p /etc/muster
+                echo 'watchdog = /run/dog' >>/etc/muster/muster.conf
+                rm /run/muster/crashes; printf '\0\0\0\0\0\0\0\0\11' >/run/muster/crashes""")
+        for node in self.lab.nodes:
+            self.lab.shell(node, "kill -KILL $(cat /run/muster/musterd.pid)")
+        for node in self.lab.nodes:
+            self.lab.wait(lambda node=node: self.lab.shell(node, "cat /run/dog") == "V", "the watchdog is disarmed")
+            self.assertIn("DAEMON CANNOT START", " ".join(self.lab.muster(node, "status", check=False).stderr.split()))
+            self.lab.shell(node, "sed -i '$d' /etc/muster/muster.conf")
+        self.example("set-aside")
+        for node in self.lab.nodes:
+            self.lab.start_daemon(node)
+        self.lab.wait_online()
+        self.define("later")
+        self.assertNotIn("faulty", self.configuration())
+        self.assertEqual(self.resource("web")["role"], "Started")
+        self.assertEqual(self.lab.both("/run/*/Dummy-web*"), running)
+        self.assertEqual(self.status()["fencing"], [])
+
+
 class CrashLoopOfOneNode(LabTest):
     @classmethod
     def make_lab(cls):

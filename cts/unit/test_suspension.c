@@ -274,6 +274,37 @@ START_TEST(test_a_failed_retry_omits_no_more)
 }
 END_TEST
 
+START_TEST(test_failed_retries_never_stop_a_working_daemon)
+{
+    start(MU_CRASH_LOOP_FINAL_COUNT - 1);
+    ck_assert_uint_eq(mu_crash_loop_get_record(lone.core).count + 1, MU_CRASH_LOOP_FINAL_COUNT);
+    mu_lone_core_advance(&lone, 10);
+    ck_assert(mu_core_is_planning_suspended(lone.core));
+    ck_assert_uint_lt(mu_crash_loop_get_record(lone.core).count + 1, MU_CRASH_LOOP_FINAL_COUNT);
+}
+END_TEST
+
+#define OLD_FAULT \
+    "<primitive id='old' class='ocf' provider='x' type='y'><meta_attributes id='m'>" PAIR( \
+        "health-check", "invalid") "</meta_attributes></primitive>"
+
+START_TEST(test_differently_reduced_replicas_agree_on_a_change)
+{
+    static const char xml[] = "<configuration><resources>" OLD_FAULT "</resources></configuration>";
+
+    mu_lone_core_start(&lone,
+                       (struct mu_crash_record){.count = 3 + (uint32_t)_i, .is_loading = true});
+    configure("", "");
+    ck_assert_int_eq(mu_state_set_config(&lone.core->state,
+                                         (struct mu_span){(const void *)xml, strlen(xml)}, NULL),
+                     0);
+    configure(OLD_FAULT, "");
+    ck_assert_uint_eq(lone.core->state.config_index, 1);
+    configure("", "");
+    ck_assert_uint_eq(lone.core->state.config_index, 2);
+}
+END_TEST
+
 static const char *const oversized[][2] = {
     {CLONE("1024"), ""},
     {"", BAN("(a*|d*|c*)+", "a%1")},
@@ -481,6 +512,8 @@ main(void)
     tcase_add_test(tests, test_references_count_as_expanded);
     tcase_add_loop_test(tests, test_unique_instances_are_limited_without_notifications, 0, 2);
     tcase_add_test(tests, test_only_the_status_makes_a_large_cluster_exceed_the_limit);
+    tcase_add_test(tests, test_failed_retries_never_stop_a_working_daemon);
+    tcase_add_loop_test(tests, test_differently_reduced_replicas_agree_on_a_change, 0, 2);
     tcase_add_loop_test(tests, test_a_crash_loop_ends_by_change_cleanup_or_time, 0, 3);
     tcase_add_test(tests, test_a_further_crash_omits_the_resources_and_a_retry_waits);
     tcase_add_loop_test(tests, test_which_deaths_count, 0, MU_COUNT(deaths));

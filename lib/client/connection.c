@@ -92,7 +92,8 @@ connect_error_explain(int error, const char *path, struct mu_errbuf *err)
     } else if (error == -ENOENT || error == -ECONNREFUSED) {
         mu_errbuf_set(err,
                       "musterd is not running on this node (cannot connect to "
-                      "\"%s\"); run \"systemctl start musterd\"",
+                      "\"%s\"); run \"systemctl start musterd\"; if it keeps failing, see "
+                      "DAEMON CANNOT START in muster-recovery(7)",
                       path);
     } else if (error == -EACCES || error == -EPERM) {
         mu_errbuf_set(err, "permission denied: connecting to musterd requires "

@@ -9,9 +9,10 @@
 
 enum {
     CRASHES_MAX = 3,
+    MEMBER_CRASHES_MAX = 6,    /* With so many failures of any kind, the most is omitted. */
     STABLE_MS = 2 * 60 * 1000, /* A daemon that plans for this long is in no crash loop. */
     RETRY_MS = 10 * 60 * 1000, /* The cause can be in the status, which changes by itself. */
-    RETRY_MS_MIN = 15000,      /* systemd allows ten starts in a minute. */
+    RETRY_MS_MIN = 15000,      /* A retry can cost four starts; systemd allows 30 in a minute. */
     WORKING_MS = 12000,        /* A member has an event between this and its first retry. */
     RESEND_MS = 2000,
 };
@@ -32,10 +33,16 @@ mu_crash_loop_get_record(const struct mu_core *core)
 {
     struct mu_crash_record record = core->crash_loop.record;
 
-    /* This daemon works with what it omits, so after a failed retry the next must omit no more. */
-    if (record.count == CRASHES_MAX && mu_omission_affects_current(&core->state) &&
-        core->phase == MU_CORE_ACTIVE && core->now.ms - core->crash_loop.since.ms >= WORKING_MS) {
+    if (!mu_omission_affects_current(&core->state) || core->phase != MU_CORE_ACTIVE ||
+        core->now.ms - core->crash_loop.since.ms < WORKING_MS) {
+        return record;
+    }
+    /* This daemon works with what it omits, so after a failed retry the next must neither omit more
+     * nor give up. */
+    if (record.count == CRASHES_MAX) {
         record.count--;
+    } else if (record.count > MEMBER_CRASHES_MAX) {
+        record.count = MEMBER_CRASHES_MAX;
     }
     return record;
 }
@@ -46,7 +53,7 @@ mu_crash_loop_get_record(const struct mu_core *core)
 static struct mu_state_omission
 omission_choose(const struct mu_event_boot *event)
 {
-    const uint32_t first = event->has_crashed_loading ? CRASHES_MAX - 1 : CRASHES_MAX + 2;
+    const uint32_t first = event->has_crashed_loading ? CRASHES_MAX - 1 : MEMBER_CRASHES_MAX - 1;
     struct mu_state_omission omission = {0};
 
     if (event->crashes_count == first) {

@@ -11,10 +11,14 @@
  * A daemon that fails while it loads the state omits the constraints, whose regular expressions
  * have no bound on their time: first those of earlier revisions, then also the current ones.
  *
- * Invariants: the retries alone never reach the start limit of muster.service. Planning is
+ * Invariants: the retries alone never reach the start limit of musterd.service. Planning is
  * suspended as long as the current constraints are omitted. */
 
 #include "node/core.h"
+
+/* After so many failures no omission has helped, and the daemon exits in good order. If systemd
+ * gave up instead, the watchdog would stay armed and reset the node, again after each boot. */
+enum { MU_CRASH_LOOP_FINAL_COUNT = 9 };
 
 struct mu_crash_record {
     uint64_t config; /* A part of the digest of the configuration. */

@@ -90,7 +90,8 @@ mu_client_open(struct mu_tool *tool, struct mu_connection **ret_ipc)
                             "no other nodes; run \"muster cluster init\" to "
                             "create a cluster, \"muster cluster join\" to join "
                             "one, or \"systemctl start musterd\" to run a "
-                            "single node");
+                            "single node; if it keeps failing, see DAEMON CANNOT START in "
+                            "muster-recovery(7)");
     }
     return error ? connection_failed(tool, error, &err) : MU_TOOL_OK;
 }

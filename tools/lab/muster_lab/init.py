@@ -31,6 +31,8 @@ HOMES = ("root", "home")
 OWN_SETTINGS = {"etc": ("corosync", "muster")}
 # systemd's default pause before it starts a failed service again.
 RESTART_S = 0.1
+# The unit of musterd has this in RestartPreventExitStatus.
+EXIT_CRASH_LOOP = 6
 RESTART_COROSYNC_SIGNAL = signal.SIGRTMIN + 2
 # A real one runs in real time: other work never keeps its token waiting.
 CLOSE_TO_REAL_TIME = -20
@@ -390,7 +392,8 @@ class NodeInit:
                     log.write("muster-lab: musterd crashed: "
                               f"{signal.strsignal(os.WTERMSIG(status))}\n")
             # As Restart=on-failure; a start during a stop waits for the exit.
-            if self.wants_musterd and (status != 0 or self.is_stopping):
+            is_final = os.waitstatus_to_exitcode(status) in (0, EXIT_CRASH_LOOP)
+            if self.wants_musterd and (not is_final or self.is_stopping):
                 self.restart_at = time.monotonic() + RESTART_S
             self.is_stopping = False
         is_running = not self.is_halting and not self.is_restarting
