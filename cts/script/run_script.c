@@ -69,6 +69,7 @@
  *   stall NODE SECONDS     its disk is slow for so long
  *   tickets                shows those of this site
  *   rest                   shows what a client that waits hears on each node
+ *   members                shows in which view each member joined, and its coordinator
  *   record                 shows who changed the configuration last, and why
  *
  * script_remote.h has the commands for remote nodes.
@@ -313,6 +314,21 @@ show_rest(const struct script *script)
                 !core                      ? "is silent"
                 : mu_core_is_at_rest(core) ? "is at rest"
                                            : "waits");
+    }
+}
+
+static void
+show_members(const struct script *script)
+{
+    for (uint32_t id = 1; id <= script->sim->options.nodes_count; id++) {
+        const struct mu_core *core = script->sim->nodes[id].core;
+        const struct mu_state_node *node =
+            core ? mu_state_find_node(mu_core_get_state(core), id) : NULL;
+
+        if (node) {
+            fprintf(script->out, "  %s joined in view %" PRIu64 ", and follows n%" PRIu32 "\n",
+                    node->name, node->joined_view, mu_core_get_coordinator(core));
+        }
     }
 }
 
@@ -881,6 +897,8 @@ play_line(struct script *script, char *line)
         show_truth(script);
     } else if (is_command(words, count, "rest", 1)) {
         show_rest(script);
+    } else if (is_command(words, count, "members", 1)) {
+        show_members(script);
     } else if (is_command(words, count, "held", 1)) {
         show_held(script);
     } else if (is_command(words, count, "locks", 1)) {
