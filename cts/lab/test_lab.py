@@ -130,6 +130,7 @@ except ConnectionRefusedError:
         lab = self.lab
         lab.shell("node3", "for d in /run /tmp /dev/shm /var/lib /etc; do"
                   " echo kept >$d/lab-mark; done")
+        lab.shell("node3", "echo '# edited' >>/etc/corosync/corosync.conf")
         before = lab.node("node3")["boot_id"]
         lab.cut("node3")
         self.assertFalse(lab.is_on("node3"))
@@ -142,6 +143,7 @@ except ConnectionRefusedError:
         boot_id = lab.node("node3")["boot_id"]
         self.assertNotEqual(boot_id, before)
         self.assertEqual(seen, [boot_id, boot_id, "kept", "kept"])
+        self.assertIn("# edited", lab.shell("node3", "cat /etc/corosync/corosync.conf"))
         self.wait_members(lab.nodes, lab.nodes)
 
     def test_a_boot_outlasts_a_reset_that_comes_between(self):

@@ -266,12 +266,14 @@ class NodeInit:
         if os.path.lexists("/etc/resolv.conf"):
             os.unlink("/etc/resolv.conf")
         write_text("/etc/resolv.conf", "# none in a lab\n")
-        if not is_remote(self.node):
-            write_text("/etc/corosync/corosync.conf", corosync_conf(self.options))
-        elif os.path.isdir("/etc/corosync") and not os.path.exists(f"{self.disk}/machine-id"):
-            shutil.rmtree("/etc/corosync")
         marker = f"{self.disk}/machine-id"
-        if not os.path.exists(marker):
+        is_first_boot = not os.path.exists(marker)
+        if not is_remote(self.node):
+            if is_first_boot or not os.path.exists("/etc/corosync/corosync.conf"):
+                write_text("/etc/corosync/corosync.conf", corosync_conf(self.options))
+        elif os.path.isdir("/etc/corosync") and is_first_boot:
+            shutil.rmtree("/etc/corosync")
+        if is_first_boot:
             write_text(marker, uuid.uuid4().hex + "\n")
         write_text("/etc/machine-id", read_text(marker))
         # Whoever asks the kernel for the boot identity gets the node's own.
