@@ -181,7 +181,10 @@ reported_state_evaluate(struct mu_sched *sched, struct mu_sched_node *node)
     } else if (container && container->is_managed && mu_node_state_is_to_end(sched, node->index)) {
         mu_node_state_set_requested(sched, node->index);
     } else if (state == MU_REMOTE_STATE_UNCLEAN && may_recover(sched, node)) {
-        mu_node_state_set_unreachable(sched, node->index);
+        /* A request for fencing makes a connected node unclean too, and is then the cause. */
+        if (container || !mu_node_state_is_to_end(sched, node->index)) {
+            mu_node_state_set_unreachable(sched, node->index);
+        }
     } else if (state == MU_REMOTE_STATE_ONLINE) {
         node->is_online = true;
     } else {
