@@ -440,18 +440,21 @@ write_action(struct mu_why_waits *waits, uint32_t index, struct mu_table *table)
     }
 }
 
+/* With 'is_partial', only downtimes that begin and end within this plan are written. */
 static void
-write_downtimes(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+write_downtimes(const struct mu_snapshot *snapshot, const struct mu_plan *plan, bool is_partial,
                 struct mu_text_buffer *text)
 {
     const struct mu_downtimes *downtimes =
         mu_downtime_estimate(text->arena, snapshot, plan);
+    const char *heading = "impact on resources:\n";
 
     for (uint32_t i = 0; i < downtimes->count; i++) {
-        mu_text_buffer_add(text, "%s  %s\n",
-                           i == 0 ? "impact on resources:\n" : "",
-                           mu_downtime_text(text->arena, snapshot, plan,
-                                            &downtimes->items[i]));
+        if (!is_partial || downtimes->items[i].kind == MU_DOWNTIME_PAUSES) {
+            mu_text_buffer_add(text, "%s  %s\n", heading,
+                               mu_downtime_text(text->arena, snapshot, plan, &downtimes->items[i]));
+            heading = "";
+        }
     }
 }
 
@@ -552,7 +555,7 @@ mu_preview_plan(const struct mu_tool *tool, const struct mu_snapshot *snapshot,
 
     mu_text_buffer_init(&own, text->arena);
     write_actions(tool, snapshot, plan, "", &own);
-    write_downtimes(snapshot, plan, &own);
+    write_downtimes(snapshot, plan, false, &own);
     write_outcome(snapshot, plan, &own);
     add_folded(tool, snapshot, &own, text);
 }
@@ -712,11 +715,13 @@ write_chain(const struct mu_tool *tool, const struct mu_plan_chain *chain, const
         mu_text_buffer_add(text, "%s\n", move);
     }
     write_actions(tool, first->snapshot, first->plan, move ? "apart from that, " : "", &own);
-    if (!move && (first == last || (!first[1].is_reverted && !is_switching(first->plan)))) {
-        write_downtimes(first->snapshot, first->plan, &own);
+    if (!move) {
+        write_downtimes(first->snapshot, first->plan,
+                        first != last && (first[1].is_reverted || is_switching(first->plan)), &own);
     }
     for (const struct mu_plan_step *step = first + 1; step <= last; step++) {
         write_actions(tool, step->snapshot, step->plan, describe_transition(step), &own);
+        write_downtimes(step->snapshot, step->plan, true, &own);
     }
     write_outcome(last->snapshot, last->plan, &own);
     add_folded(tool, first->snapshot, &own, text);
