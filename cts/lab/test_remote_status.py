@@ -71,5 +71,50 @@ class Leftover(LabTest):
         self.assertNotIn("remote1:remote", self.good("configure", "show"))
 
 
+class Previews(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(2, remote=1, token_ms=3000)
+
+    def preview(self, *words):
+        self.settle()
+        return self.good("--dry-run", *words)
+
+    def wait_on(self, node):
+        self.lab.wait(lambda: self.resource("work")["nodes"] == [node], f"work runs on {node}")
+
+    def setUp(self):
+        super().setUp()
+        self.good("resource", "start", "remote1")
+        self.lab.wait_remotes()
+        self.good("configure", "load", "update", "-", text=f"primitive work {DUMMY}\n"
+                  "location first work 100: remote1\nlocation second work 50: node2\n")
+        self.wait_on("remote1")
+
+    def disconnect(self):
+        self.good("resource", "stop", "remote1")
+        self.wait_on("node2")
+
+    def test_a_requested_fencing_is_not_blamed_on_the_connection(self):
+        self.assertRegex(self.preview("node", "fence", "remote1"),
+                         r"fence \(reboot\) +remote1 +fencing was requested")
+
+    def test_a_later_plan_shows_its_downtime(self):
+        self.disconnect()
+        self.assertRegex(self.preview("resource", "start", "remote1"),
+                         r"(?s)nodes connected.*work: down for .*node2 to remote1")
+
+    def test_a_removal_shows_its_drain(self):
+        self.assertRegex(self.preview("cluster", "remove", "--move", "remote1"),
+                         r"start +work on node2")
+        self.disconnect()
+        before = self.configuration()
+        self.assertRegex(self.preview("cluster", "remove", "--move", "node2"),
+                         r"start +work on node1")
+        result = json.loads(self.preview("cluster", "remove", "--move", "node2", "--format=json"))
+        self.assertRegex("\n".join(result["messages"]), r"start +work on node1")
+        self.assertEqual(self.configuration(), before)
+
+
 if __name__ == "__main__":
     run_tests()

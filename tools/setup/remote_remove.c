@@ -133,6 +133,7 @@ mu_setup_remote_remove(struct mu_tool *tool, const json_t *status, struct mu_adm
     if (tool->is_dry_run) {
         if (*running) {
             mu_output_format("These resources would move or stop: %s\n", running);
+            mu_setup_remove_preview_drain(tool, name);
         }
         mu_output_format("Node \"%s\" would %sbe removed from the cluster configuration%s.\n", name,
                          is_online ? "stop and disable muster-remoted, delete its key, and " : "",

@@ -8,6 +8,7 @@
 
 #include "api/node_query.h"
 #include "base/text.h"
+#include "sys/spawn.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
@@ -23,7 +24,7 @@
 #include "tools/setup/setup.h"
 #include "tools/setup/state.h"
 
-enum { LEAVE_MS = 600000, RELOAD_MS = 60000 };
+enum { LEAVE_MS = 600000, RELOAD_MS = 60000, PREVIEW_MS = 120000 };
 
 struct removal {
     char *name;
@@ -166,6 +167,22 @@ offline_node_procedure_check(struct mu_tool *tool, const json_t *status, const c
                               "try again later, or use --force",
                               name, mu_field_text(procedure, "text"))
                : MU_TOOL_OK;
+}
+
+void
+mu_setup_remove_preview_drain(struct mu_tool *tool, const char *name)
+{
+    const struct mu_spawn spawn = {
+        .argv = (const char *[]){"muster", "--dry-run", "node", "drain", name, NULL},
+        .options = {.stdin_fd = MU_SPAWN_NULL}};
+
+    mu_output_format("Node \"%s\" would first be drained:\n", name);
+    if (mu_spawn_run(&spawn, PREVIEW_MS)) {
+        mu_tool_warn(tool,
+                     "the preview of the drain has failed; node \"%s\" is removed only if its "
+                     "drain succeeds",
+                     name);
+    }
 }
 
 /* The renewal stops the removal after an incident during the drain. */
@@ -386,6 +403,9 @@ removal_run(struct mu_tool *tool, char *name)
         code = nodelist_edit_dry_run(tool, &removal);
     }
     if (!code && tool->is_dry_run) {
+        if (removal.is_online && removal.is_moving) {
+            mu_setup_remove_preview_drain(tool, name);
+        }
         mu_output_format("Node \"%s\" would %sbe removed from " MU_SETUP_CONF " "
                          "on all nodes and from the cluster configuration.\n",
                          name,

@@ -51,6 +51,9 @@ const char *mu_setup_message_option(struct mu_tool *tool, const char *fallback);
 const char *mu_setup_resources_on(struct mu_tool *tool, const json_t *status, const char *node,
                                   bool is_unmanaged);
 
+/* Prints the findings and the actions of mu_setup_remove_drain(). */
+void mu_setup_remove_preview_drain(struct mu_tool *tool, const char *name);
+
 /* Moves all resources off the node 'name'. Returns an exit code. */
 MU_NODISCARD int mu_setup_remove_drain(struct mu_tool *tool, struct mu_admission *admission);
 
