@@ -40,46 +40,34 @@ is_unreachable(const struct mu_status_node *node)
     return node && node->avoid && node->remote_state != MU_REMOTE_STATE_ONLINE;
 }
 
-static const struct mu_plan *
-drop_retries(struct mu_arena *arena, const struct mu_plan_step *step)
+static bool
+is_connection_retry(const struct mu_plan_step *step, const struct mu_action *action)
 {
-    const struct mu_plan *plan = step->plan;
-    const char **causes = mu_arena_new(arena, const char *, plan->actions_count + 1);
-    bool has_retry = false;
-
-    for (uint32_t i = 0; i < plan->actions_count; i++) {
-        if (is_unreachable(mu_plan_chain_find_connected(step->snapshot, &plan->actions[i]))) {
-            causes[i] = "the remote node is unreachable";
-            has_retry = true;
-        }
-    }
-    if (!has_retry) {
-        return plan;
-    }
-    mu_plan_propagate(plan, causes);
-    return mu_plan_without(arena, plan, causes);
+    return is_unreachable(mu_plan_chain_find_connected(step->snapshot, action));
 }
 
 /* The arrival of a remote node ends a plan, so a move that has waited for it is planned again. */
+static bool
+is_deferred_move(const struct mu_plan_step *step, const struct mu_action *action)
+{
+    return MU_ANY(first, action->after, action->after_count,
+                  mu_plan_is_sparing(action, (uint32_t)(first - action->after)) &&
+                      mu_plan_chain_find_connected(step->snapshot, &step->plan->actions[*first]));
+}
+
+/* Also drops what waits for a dropped action. Returns the plan itself if nothing is dropped. */
 static const struct mu_plan *
-drop_deferred_moves(struct mu_arena *arena, const struct mu_plan_step *step)
+drop_actions(struct mu_arena *arena, const struct mu_plan_step *step,
+             bool (*is_dropped)(const struct mu_plan_step *, const struct mu_action *),
+             const char *cause)
 {
     const struct mu_plan *plan = step->plan;
     const char **causes = mu_arena_new(arena, const char *, plan->actions_count + 1);
-    bool has_move = false;
 
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        const struct mu_action *action = &plan->actions[i];
-
-        for (uint32_t k = 0; k < action->after_count; k++) {
-            if (mu_plan_is_sparing(action, k) &&
-                mu_plan_chain_find_connected(step->snapshot, &plan->actions[action->after[k]])) {
-                causes[i] = "a remote node is being connected";
-                has_move = true;
-            }
-        }
+        causes[i] = is_dropped(step, &plan->actions[i]) ? cause : NULL;
     }
-    if (!has_move) {
+    if (!MU_ANY(one, causes, plan->actions_count, *one)) {
         return plan;
     }
     mu_plan_propagate(plan, causes);
@@ -180,8 +168,10 @@ mu_plan_chain_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     bool has_next = true;
 
     while (has_next && chain->count < MU_PLAN_CHAIN_STEPS_MAX) {
-        step.plan = drop_deferred_moves(arena, &step);
-        step.expected = drop_retries(arena, &step);
+        step.plan =
+            drop_actions(arena, &step, is_deferred_move, "a remote node is being connected");
+        step.expected =
+            drop_actions(arena, &step, is_connection_retry, "the remote node is unreachable");
         chain->steps[chain->count++] = step;
         has_next = !mu_plan_is_empty(step.plan);
         if (has_next) {
