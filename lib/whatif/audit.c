@@ -209,9 +209,9 @@ is_obstacle(const struct mu_status_node *node, struct mu_failure_mark mark)
                                           !mu_failure_mark_is_repaired(&mark));
 }
 
-static void
-marked_obstacles_add(struct mu_arena *arena, const struct mu_status *status,
-                     struct mu_audit_facts *facts)
+void
+mu_audit_add_obstacles(struct mu_arena *arena, const struct mu_status *status,
+                       enum mu_audit_marks marks, struct mu_audit_facts *facts)
 {
     MU_VEC(struct mu_audit_obstacle) all = {0};
 
@@ -224,7 +224,8 @@ marked_obstacles_add(struct mu_arena *arena, const struct mu_status *status,
         uint32_t at = 0;
 
         while (mu_failure_mark_next(node->attributes, node->attributes_count, &at, &mark)) {
-            if (is_obstacle(node, mark)) {
+            if (marks == MU_AUDIT_MARKS_UNTESTED ? mark.kind == MU_MARK_UNTESTED
+                                                 : is_obstacle(node, mark)) {
                 *mu_vec_add(arena, &all) = (struct mu_audit_obstacle){
                     .resource = mu_arena_strndup(arena, mark.resource, strcspn(mark.resource, ":")),
                     .node = node->name,
@@ -244,7 +245,7 @@ mu_audit_make_with(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 
     audit->snapshot = snapshot;
     audit->facts = *facts;
-    marked_obstacles_add(arena, snapshot->status, &audit->facts);
+    mu_audit_add_obstacles(arena, snapshot->status, MU_AUDIT_MARKS_FAILED, &audit->facts);
     at_rest(arena, audit);
     audit->snapshot = mu_audit_remote_fill_node_states(arena, audit->snapshot, audit->plan);
     if (!facts->votes) {

@@ -121,6 +121,15 @@ const struct mu_audit *mu_audit_make_with(struct mu_arena *arena,
                                           const struct mu_snapshot *snapshot,
                                           const struct mu_audit_facts *facts);
 
+enum mu_audit_marks {
+    MU_AUDIT_MARKS_FAILED,   /* Crash loops and failed live drills, which every audit has. */
+    MU_AUDIT_MARKS_UNTESTED, /* Nodes that are untested since a failure. */
+};
+
+/* Appends an obstacle for each such failure mark of 'status', in a new array on 'arena'. */
+void mu_audit_add_obstacles(struct mu_arena *arena, const struct mu_status *status,
+                            enum mu_audit_marks marks, struct mu_audit_facts *facts);
+
 /* Lets 'count' nodes (indexes into status->nodes) crash at once. The event of
  * the outcome names the first two. */
 const struct mu_audit_outcome *mu_audit_lose(struct mu_arena *arena,

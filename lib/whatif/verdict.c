@@ -5,7 +5,6 @@
 #include "base/text.h"
 #include "base/vec.h"
 #include "model/address_link.h"
-#include "model/failure_mark.h"
 #include "model/health_check.h"
 #include "sched/replication.h"
 #include "whatif/audit_bundle.h"
@@ -210,26 +209,7 @@ checked_address_find(const struct mu_audit *audit)
 static struct mu_audit
 untested_assume_broken(struct mu_arena *arena, struct mu_audit audit)
 {
-    const struct mu_status *status = audit.snapshot->status;
-    MU_VEC(struct mu_audit_obstacle) all = {0};
-
-    for (uint32_t i = 0; i < audit.facts.obstacles_count; i++) {
-        *mu_vec_add(arena, &all) = audit.facts.obstacles[i];
-    }
-    for (uint32_t i = 0; i < status->nodes_count; i++) {
-        const struct mu_status_node *node = &status->nodes[i];
-        struct mu_failure_mark mark;
-        uint32_t at = 0;
-
-        while (mu_failure_mark_next(node->attributes, node->attributes_count, &at, &mark)) {
-            if (mark.kind == MU_MARK_UNTESTED) {
-                *mu_vec_add(arena, &all) =
-                    (struct mu_audit_obstacle){.resource = mark.resource, .node = node->name};
-            }
-        }
-    }
-    audit.facts.obstacles = all.items;
-    audit.facts.obstacles_count = (uint32_t)all.count;
+    mu_audit_add_obstacles(arena, audit.snapshot->status, MU_AUDIT_MARKS_UNTESTED, &audit.facts);
     return audit;
 }
 
