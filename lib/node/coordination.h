@@ -50,6 +50,7 @@ struct mu_core_expiry {
     uint64_t seen;      /* What the newest judgement was based on. */
     uint64_t config;    /* Position of the configuration that was looked
                                   through, plus 1; 0: none. */
+    struct mu_instant move_due; /* Completed moves wait for the plan until then; 0: none waits. */
     bool has_endings;          /* There is something in it that ends. */
 };
 

@@ -22,6 +22,8 @@
 /* Between two proposals: the first may be refused, by the disks of others. */
 static const int64_t AGAIN_MS = 1000;
 static const int64_t ANSWER_MS = 20000;
+/* How long a completed move waits for the rest of the plan. */
+static const int64_t MOVE_WAIT_MS = 5000;
 
 /* What of the configuration is over, and in which words. */
 struct endings {
@@ -133,11 +135,24 @@ is_news(struct mu_core *core)
                     state->plan_number * 5 + (state->pending_ops_count << 1) +
                     (mu_core_is_idle(core) ? 1 : 0) + 1;
 
+    /* While a move waits, each TICK can end the wait. */
+    seen += core->expiry.move_due.ms != 0 ? (uint64_t)state->time_ms : 0;
     if (seen == core->expiry.seen) {
         return false;
     }
     core->expiry.seen = seen;
     return true;
+}
+
+/* The wait ends well before the move would be reported as expired. */
+static bool
+may_wait(struct mu_core *core, const struct mu_override *move)
+{
+    if (core->expiry.move_due.ms == 0) {
+        core->expiry.move_due = mu_instant_after(core->now, MOVE_WAIT_MS);
+    }
+    return !mu_instant_is_due(core->expiry.move_due, core->now) &&
+           move->until_ms - 2 * AGAIN_MS > core->wall_ms;
 }
 
 /* An intention is judged by a plan of its own: the one that is being carried
@@ -151,6 +166,7 @@ intentions_find(struct endings *endings, const struct mu_overrides *overrides)
     const struct mu_snapshot *snapshot = NULL;
     const struct mu_plan *plan = NULL;
     bool is_idle = mu_core_is_idle(core);
+    bool has_waiting = false;
 
     for (uint32_t i = 0; i < overrides->count; i++) {
         const struct mu_override *one = &overrides->items[i];
@@ -178,12 +194,20 @@ intentions_find(struct endings *endings, const struct mu_overrides *overrides)
             return;
         }
         progress = mu_intent_evaluate(&core->scratch, one, snapshot, plan, is_idle);
+        if (progress == MU_INTENT_COMPLETE && !is_idle &&
+            mu_intent_awaits_plan(&core->scratch, one, snapshot->config, plan)) {
+            has_waiting = true;
+            progress = may_wait(core, one) ? MU_INTENT_PENDING : progress;
+        }
         if (progress == MU_INTENT_COMPLETE) {
             end_add(endings, one,
                     one->kind == MU_OVERRIDE_RESTART ? "has finished its stop phase" : "completed");
         } else if (progress == MU_INTENT_FAILED) {
             end_add(endings, one, "failed: the cluster became idle without completing it");
         }
+    }
+    if (!has_waiting) {
+        core->expiry.move_due = (struct mu_instant){0};
     }
 }
 
@@ -274,5 +298,6 @@ mu_expiry_reset(struct mu_core *core)
     core->expiry.hold = (struct mu_instant){0};
     core->expiry.due = MU_INSTANT_NEVER;
     core->expiry.seen = 0;
+    core->expiry.move_due = (struct mu_instant){0};
     core->expiry.config = 0;
 }

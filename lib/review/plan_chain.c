@@ -122,6 +122,7 @@ end_intentions(struct builder *builder, struct mu_plan_step *step)
         const struct mu_override *one = &overrides.items[i];
 
         if (one->is_once &&
+            !mu_intent_awaits_plan(arena, one, step->snapshot->config, step->plan) &&
             mu_intent_evaluate(arena, one, step->snapshot, step->plan, true) != MU_INTENT_PENDING) {
             is_changed |= remove_element(builder, one->id);
         }

@@ -4,8 +4,10 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "model/config_bundle.h"
 #include "sched/sched.h"
+#include "sched/ties.h"
 
 /* Where the instances of a resource are. */
 struct places {
@@ -28,6 +30,22 @@ is_state_change(enum mu_task task)
 {
     return task == MU_TASK_START || task == MU_TASK_STOP || task == MU_TASK_PROMOTE ||
            task == MU_TASK_DEMOTE || task == MU_TASK_MIGRATE_TO || task == MU_TASK_MIGRATE_FROM;
+}
+
+bool
+mu_intent_awaits_plan(struct mu_arena *arena, const struct mu_override *override,
+                      const struct mu_config *config, const struct mu_plan *plan)
+{
+    const uint32_t *ties;
+
+    if (override->kind == MU_OVERRIDE_RESTART || override->resource == MU_CONFIG_NONE) {
+        return false;
+    }
+    ties = mu_ties_find(arena, config);
+    return MU_ANY(one, plan->actions, plan->actions_count,
+                  one->kind == MU_ACTION_RESOURCE && is_state_change(one->task) &&
+                      (!one->in_flight || (one->primitive != MU_PLAN_NONE &&
+                                           ties[one->primitive] == ties[override->resource])));
 }
 
 static struct places

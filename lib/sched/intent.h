@@ -30,6 +30,13 @@ enum mu_intent_progress mu_intent_evaluate(struct mu_arena *arena,
                                            const struct mu_snapshot *snapshot,
                                            const struct mu_plan *plan, bool is_idle);
 
+/* Returns whether 'override' is a move that should stay, because 'plan' has yet to begin a change
+ * of any resource, or to finish that of a tied one. Its removal causes a new plan, which would
+ * depend on the speed of the agents, and could abort a live migration. A restart never waits,
+ * because its resource is down. */
+bool mu_intent_awaits_plan(struct mu_arena *arena, const struct mu_override *override,
+                           const struct mu_config *config, const struct mu_plan *plan);
+
 /* Returns the node of 'one', which is among the placements 'all'; for a part of a bundle, the node
  * of its container. */
 uint32_t mu_intent_find_host_node(const struct mu_snapshot *snapshot,
