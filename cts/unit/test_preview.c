@@ -485,8 +485,9 @@ list_disruptions(struct mu_request request, int64_t delay_ms, bool *ret_has_retr
         const json_t *one = json_array_get(all, i);
 
         text =
-            mu_text_make(&arena, "%s%s %s %s\n", text, mu_field_text(one, "kind"),
-                         mu_field_text(one, "resource"), mu_field_text_or(one, "node", "anywhere"));
+            mu_text_make(&arena, "%s%s %s %s %s\n", text, mu_field_text(one, "kind"),
+                         mu_field_text(one, "resource"), mu_field_text_or(one, "node", "anywhere"),
+                         mu_field_text_or(one, "condition", "always"));
     }
     *ret_has_retry = outcome->chain->has_due_retry;
     picture_drop(picture);
@@ -501,9 +502,10 @@ START_TEST(only_a_race_makes_disruptions_possible)
     bool has_retry;
     const char *text = list_disruptions(standby, 0, &has_retry);
 
-    ck_assert_msg(strstr(text, "\nstop web n2\n") && !strstr(text, "possible"), "%s", text);
+    ck_assert_msg(strstr(text, "\nstop web n2 always\n") && !strstr(text, "possible"), "%s", text);
     text = list_disruptions(add, 0, &has_retry);
-    ck_assert_msg(strstr(text, "\npossible-promote database anywhere\n"), "%s", text);
+    ck_assert_msg(strstr(text, "\npossible-promote database anywhere new-score\n"), "%s", text);
+    ck_assert_msg(!strstr(text, "anywhere always"), "%s", text);
 }
 END_TEST
 

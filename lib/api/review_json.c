@@ -115,6 +115,10 @@ mu_review_json_write_findings(const mu_review_findings *findings, const struct m
 json_t *
 mu_review_json_write_disruptions(struct mu_review_outcome *outcome, const struct mu_acl_view *view)
 {
+    static const char *const conditions[] = {
+        [MU_DISRUPTION_IF_SAME_SCORES] = "same-scores",
+        [MU_DISRUPTION_IF_NEW_SCORE] = "new-score",
+    };
     const mu_disruptions list = mu_outcome_list_disruptions(outcome);
     json_t *all = json_array();
 
@@ -124,10 +128,10 @@ mu_review_json_write_disruptions(struct mu_review_outcome *outcome, const struct
         const bool is_hidden = resource && !mu_text_equal(resource, one->resource);
 
         (void)json_array_append_new(
-            all, json_pack("{s:s+, s:s?, s:s?}", "kind", one->is_possible ? "possible-" : "",
+            all, json_pack("{s:s+, s:s?, s:s?, s:s*}", "kind", one->is_possible ? "possible-" : "",
                            mu_outcome_disruption_name(one->kind), "node",
                            is_hidden ? resource : text_mask(view, outcome->arena, one->node),
-                           "resource", resource));
+                           "resource", resource, "condition", conditions[one->condition]));
     }
     return all;
 }

@@ -201,18 +201,19 @@ has_retry(const struct mu_plan_chain *chain)
     return MU_ANY(step, chain->steps, chain->count, step->expected != step->plan);
 }
 
+/* Names the resources that are undecided in 'race', but not in 'known', which may be null. */
 static void
-add_undecided(const struct mu_review_outcome *outcome, mu_caveats *list)
+add_undecided(const struct mu_review_outcome *outcome, const struct mu_race *race,
+              const struct mu_race *known, const char *cause, mu_caveats *list)
 {
     enum { NAMES_MAX = 8 };
     const struct mu_config *config = outcome->after->config;
-    const struct mu_race race = mu_race_find(outcome->arena, outcome->chain, outcome->applied);
     struct mu_text_buffer names;
     unsigned count = 0;
 
     mu_text_buffer_init(&names, outcome->arena);
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        if (race.is_undecided[i] && count++ < NAMES_MAX) {
+        if (race->is_undecided[i] && !(known && known->is_undecided[i]) && count++ < NAMES_MAX) {
             mu_text_buffer_add(&names, "%s%s", count > 1 ? ", " : "", config->resources[i].id);
         }
     }
@@ -220,12 +221,27 @@ add_undecided(const struct mu_review_outcome *outcome, mu_caveats *list)
         mu_text_buffer_add(&names, " and %u more", count - NAMES_MAX);
     }
     if (count > 0) {
-        *mu_vec_add(outcome->arena, list) =
-            mu_text_make(outcome->arena,
-                         "the cluster plans again while these actions run; depending on how the "
-                         "agents answer, it can choose other nodes or roles for %s",
-                         names.data);
+        *mu_vec_add(outcome->arena, list) = mu_text_make(
+            outcome->arena, "%s can choose other nodes or roles for %s", cause, names.data);
     }
+}
+
+static void
+add_races(const struct mu_review_outcome *outcome, mu_caveats *list)
+{
+    const struct mu_race same =
+        mu_race_find(outcome->arena, outcome->chain, outcome->applied, MU_RACE_SAME_SCORES);
+    const struct mu_race any =
+        mu_race_find(outcome->arena, outcome->chain, outcome->applied, MU_RACE_ANY_SCORES);
+
+    add_undecided(
+        outcome, &same, NULL,
+        "the cluster plans again while these actions run; depending on how the agents answer, it",
+        list);
+    add_undecided(
+        outcome, &any, &same,
+        "this preview assumes that no agent changes a promotion score; otherwise the cluster",
+        list);
 }
 
 mu_caveats
@@ -249,7 +265,7 @@ mu_caveat_list_limits(struct mu_review_outcome *outcome)
         *mu_vec_add(arena, &list) = "this preview assumes that the remote nodes whose last "
                                     "connection has failed stay unreachable";
     }
-    add_undecided(outcome, &list);
+    add_races(outcome, &list);
     for (size_t i = 0; i < unscored.count; i++) {
         *mu_vec_add(arena, &list) = mu_text_make(
             arena, "a promotion of resource \"%s\" can follow when its agent sets a score",

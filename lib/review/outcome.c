@@ -16,6 +16,11 @@
 #include "review/race.h"
 #include "sched/sched.h"
 
+struct races {
+    struct mu_race same_scores;
+    struct mu_race any_scores; /* It includes the other race. */
+};
+
 /* The history shows the state if its newest operation has succeeded. */
 static bool
 is_state_known(const struct mu_status_resource *resource)
@@ -258,7 +263,7 @@ has_fencing(const mu_disruptions *list, const char *node)
 }
 
 static void
-add_disruptions(struct mu_arena *arena, const struct mu_race *race, const struct mu_plan_step *step,
+add_disruptions(struct mu_arena *arena, const struct races *races, const struct mu_plan_step *step,
                 mu_disruptions *list)
 {
     const struct mu_plan *plan = step->expected;
@@ -284,7 +289,10 @@ add_disruptions(struct mu_arena *arena, const struct mu_race *race, const struct
         if (one.kind != MU_DISRUPTION_FENCE) {
             one.resource = action->op.resource;
             one.primitive = action->primitive;
-            one.is_possible = !mu_race_is_certain(race, step, action);
+            one.is_possible = !mu_race_is_certain(&races->same_scores, step, action);
+            if (!one.is_possible && !mu_race_is_certain(&races->any_scores, step, action)) {
+                one.condition = MU_DISRUPTION_IF_SAME_SCORES;
+            }
         } else if (has_fencing(list, one.node)) {
             continue;
         }
@@ -293,7 +301,8 @@ add_disruptions(struct mu_arena *arena, const struct mu_race *race, const struct
 }
 
 static void
-add_possible(const struct mu_review_outcome *outcome, uint32_t primitive, mu_disruptions *list)
+add_possible(const struct mu_review_outcome *outcome, uint32_t primitive,
+             enum mu_disruption_condition condition, mu_disruptions *list)
 {
     const struct mu_config *config = outcome->after->config;
     const struct mu_config_resource *resource = &config->resources[primitive];
@@ -312,6 +321,7 @@ add_possible(const struct mu_review_outcome *outcome, uint32_t primitive, mu_dis
         if (is_possible[kind]) {
             *mu_vec_add(outcome->arena, list) =
                 (struct mu_disruption){.kind = (enum mu_disruption_kind)kind,
+                                       .condition = condition,
                                        .is_possible = true,
                                        .resource = resource->id,
                                        .primitive = primitive};
@@ -335,8 +345,11 @@ add_repeated_demotes(struct mu_arena *arena, mu_disruptions *list)
     for (size_t i = 0; i < planned; i++) {
         struct mu_disruption one = list->items[i];
 
-        if (one.kind == MU_DISRUPTION_DEMOTE && one.is_possible &&
+        if (one.kind == MU_DISRUPTION_DEMOTE &&
+            (one.is_possible || one.condition != MU_DISRUPTION_ALWAYS) &&
             one.primitive == MU_CONFIG_NONE && !is_listed_for_any_node(list, one.resource)) {
+            one.condition = one.is_possible ? MU_DISRUPTION_ALWAYS : MU_DISRUPTION_IF_NEW_SCORE;
+            one.is_possible = true;
             one.node = NULL;
             *mu_vec_add(arena, list) = one;
         }
@@ -347,19 +360,24 @@ mu_disruptions
 mu_outcome_list_disruptions(struct mu_review_outcome *outcome)
 {
     const struct mu_plan_chain *chain = mu_outcome_get_chain(outcome);
-    const struct mu_race race = mu_race_find(outcome->arena, chain, outcome->applied);
+    const struct races races = {
+        .same_scores = mu_race_find(outcome->arena, chain, outcome->applied, MU_RACE_SAME_SCORES),
+        .any_scores = mu_race_find(outcome->arena, chain, outcome->applied, MU_RACE_ANY_SCORES),
+    };
     mu_disruptions list = {0};
 
     for (size_t i = 0; i < outcome->fencings.count; i++) {
         *mu_vec_add(outcome->arena, &list) = outcome->fencings.items[i];
     }
     for (uint32_t i = 0; i < chain->count; i++) {
-        add_disruptions(outcome->arena, &race, &chain->steps[i], &list);
+        add_disruptions(outcome->arena, &races, &chain->steps[i], &list);
     }
     add_repeated_demotes(outcome->arena, &list);
     for (uint32_t i = 0; i < outcome->after->config->resources_count; i++) {
-        if (race.is_undecided[i]) {
-            add_possible(outcome, i, &list);
+        if (races.same_scores.is_undecided[i]) {
+            add_possible(outcome, i, MU_DISRUPTION_ALWAYS, &list);
+        } else if (races.any_scores.is_undecided[i]) {
+            add_possible(outcome, i, MU_DISRUPTION_IF_NEW_SCORE, &list);
         }
     }
     return list;

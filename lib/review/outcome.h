@@ -6,8 +6,11 @@
  *
  * Plans are made on demand, and at most once. They include what is due without the request.
  *
- * Invariant: if no fault and no other change intervenes, the cluster causes every disruption that
- * is listed as certain, and none that is not listed (checked by cts/sim/check_preview.c). */
+ * Only an agent knows its next promotion score, so the plans assume that all scores stay the same.
+ *
+ * Invariant: if no fault, timer or other change intervenes, the cluster causes every disruption
+ * that is listed as certain, and none that is not listed. Each entry holds under its own condition
+ * (checked by cts/sim/check_preview.c). */
 
 #include "base/vec.h"
 #include "replica/request.h"
@@ -23,8 +26,15 @@ enum mu_disruption_kind {
     MU_DISRUPTION_MIGRATE, /* A live migration away from the node. */
 };
 
+enum mu_disruption_condition {
+    MU_DISRUPTION_ALWAYS,
+    MU_DISRUPTION_IF_SAME_SCORES, /* It is certain, but a new promotion score can prevent it. */
+    MU_DISRUPTION_IF_NEW_SCORE,   /* It is possible only if an agent changes a promotion score. */
+};
+
 struct mu_disruption {
     enum mu_disruption_kind kind;
+    enum mu_disruption_condition condition;
     bool is_possible;     /* It depends on a race (race.h), or on whether the node answers. */
     const char *node;     /* Null if it is possible on any node, also repeatedly. */
     const char *resource; /* The history ID; null for a fencing. */

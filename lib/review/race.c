@@ -15,7 +15,8 @@ struct search {
     struct mu_arena *arena;
     const struct mu_config *config;
     const uint32_t *components; /* Per resource. */
-    bool *is_marked;            /* Per component: it is undecided. */
+    enum mu_race_scores scores;
+    bool *is_marked; /* Per component: it is undecided. */
 };
 
 static bool
@@ -36,7 +37,7 @@ changes_nodes(const struct mu_action *action)
             (action->task == MU_TASK_STOP && action->primitive == MU_PLAN_NONE));
 }
 
-/* A move ends as soon as its own resource has arrived. */
+/* A move waits only briefly for the other resources, and a restart does not wait at all. */
 static bool
 outlasts_move(const struct mu_config *config, const struct mu_overrides *overrides,
               const struct mu_action *action)
@@ -227,6 +228,19 @@ is_detour(const struct mu_plan_chain *chain, const struct mu_plan_step *step,
 }
 
 static bool
+is_interrupted_by_score(struct mu_arena *arena, const struct mu_plan_step *step)
+{
+    const struct mu_plan *plan = step->expected;
+    const bool has_new_score =
+        MU_ANY(one, plan->actions, plan->actions_count, changes_score(arena, step->snapshot, one));
+
+    return MU_ANY(one, plan->actions, plan->actions_count,
+                  is_scored_by_monitor(arena, step, one) ||
+                      (has_new_score && places_resource(one)) ||
+                      (is_shared_demote(plan, one) && changes_other_score(arena, step, one)));
+}
+
+static bool
 is_interrupted(struct mu_arena *arena, const struct mu_plan_chain *chain,
                const struct mu_plan_step *step)
 {
@@ -238,17 +252,14 @@ is_interrupted(struct mu_arena *arena, const struct mu_plan_chain *chain,
     const struct mu_action *partial =
         MU_FIND(one, plan->actions, plan->actions_count, needs_next_plan(step, one));
     const int64_t timer_ms = next_timer_ms(step);
-    const bool has_new_score =
-        MU_ANY(one, plan->actions, plan->actions_count, changes_score(arena, step->snapshot, one));
 
     return plan != step->plan ||
            MU_ANY(one, plan->actions, plan->actions_count,
-                  is_scored_by_monitor(arena, step, one) || stops_failed_copy(plan, one) ||
+                  stops_failed_copy(plan, one) ||
                       (is_shared_demote(plan, one) &&
-                       (event || outlasts_move(config, &overrides, one) ||
-                        changes_other_score(arena, step, one)))) ||
+                       (event || outlasts_move(config, &overrides, one)))) ||
            MU_ANY(one, plan->actions, plan->actions_count,
-                  places_resource(one) && (has_new_score || (event && one != event) ||
+                  places_resource(one) && ((event && one != event) ||
                                            timer_ms < step->snapshot->now_ms + one->timeout_ms ||
                                            (partial && (one->primitive != partial->primitive ||
                                                         is_detour(chain, step, one))) ||
@@ -291,7 +302,8 @@ mark_step(struct search *search, const struct mu_plan_step *step)
 
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         if (places_resource(&plan->actions[i]) || stops_failed_copy(plan, &plan->actions[i]) ||
-            is_scored_by_monitor(search->arena, step, &plan->actions[i])) {
+            (search->scores == MU_RACE_ANY_SCORES &&
+             is_scored_by_monitor(search->arena, step, &plan->actions[i]))) {
             (void)mark(search, plan->actions[i].primitive);
         }
     }
@@ -341,19 +353,21 @@ mark_contents(struct search *search, const struct mu_plan_step *step)
 
 struct mu_race
 mu_race_find(struct mu_arena *arena, const struct mu_plan_chain *chain,
-             const struct mu_snapshot *applied)
+             const struct mu_snapshot *applied, enum mu_race_scores scores)
 {
     const struct mu_plan_step *last = &chain->steps[chain->count - 1];
     const struct mu_config *config = chain->steps[0].snapshot->config;
     const struct mu_plan *plan = chain->steps[0].plan;
-    const bool has_probe = MU_ANY(one, plan->before, plan->before_count,
-                                  is_scored_by_probe(arena, applied, plan, one));
-    struct search search = {.arena = arena, .config = config};
+    const bool has_new_scores = scores == MU_RACE_ANY_SCORES;
+    const bool has_probe = has_new_scores && MU_ANY(one, plan->before, plan->before_count,
+                                                    is_scored_by_probe(arena, applied, plan, one));
+    struct search search = {.arena = arena, .config = config, .scores = scores};
     struct mu_race race = {.is_undecided = mu_arena_new(arena, bool, config->resources_count + 1)};
 
     /* The chain has a due retry at its end, but the cluster runs it beside the other actions. */
     race.first = MU_FIND(step, chain->steps, chain->count,
-                         chain->has_due_retry || has_probe || is_interrupted(arena, chain, step));
+                         chain->has_due_retry || has_probe || is_interrupted(arena, chain, step) ||
+                             (has_new_scores && is_interrupted_by_score(arena, step)));
     if (!race.first) {
         return race;
     }
@@ -366,7 +380,7 @@ mu_race_find(struct mu_arena *arena, const struct mu_plan_chain *chain,
             mark_reconnection(&search, step);
         }
     }
-    for (uint32_t i = 0; i < plan->before_count; i++) {
+    for (uint32_t i = 0; has_probe && i < plan->before_count; i++) {
         if (is_scored_by_probe(arena, applied, plan, &plan->before[i])) {
             (void)mark(&search, plan->before[i].primitive);
         }

@@ -9,6 +9,10 @@
  * second plan. It does not wait for the running actions, which can take minutes, so the new plan
  * depends on which of them have finished.
  *
+ * For example, a resource leaves its node while a better remote node connects. If the stop finishes
+ * first, the resource starts elsewhere and moves again. Waiting for the connection would keep it
+ * down, so no single list of disruptions is right.
+ *
  * A resource is undecided if it is being placed then, if its best nodes have equal scores, or if it
  * is tied to an undecided one. This is an upper bound, because the orders are too many to try.
  * The demotes of a removed clone are uncertain too.
@@ -17,6 +21,11 @@
 
 #include "model/override.h"
 #include "review/plan_chain.h"
+
+enum mu_race_scores {
+    MU_RACE_SAME_SCORES, /* No agent changes a promotion score, as the chain assumes. */
+    MU_RACE_ANY_SCORES,  /* The agents that the plans run can set and remove any score. */
+};
 
 struct mu_race {
     const struct mu_plan_step *first; /* The first step that is interrupted, or null. */
@@ -27,7 +36,7 @@ struct mu_race {
 /* Returns the race of 'chain' on 'arena'. If there is one, plans without reasons are made again.
  * 'applied' is that of the outcome, or null. */
 struct mu_race mu_race_find(struct mu_arena *arena, const struct mu_plan_chain *chain,
-                            const struct mu_snapshot *applied);
+                            const struct mu_snapshot *applied, enum mu_race_scores scores);
 
 /* Returns whether 'action', a disruption of a resource in 'step', runs in any order of results. */
 bool mu_race_is_certain(const struct mu_race *race, const struct mu_plan_step *step,
