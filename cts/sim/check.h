@@ -103,9 +103,12 @@ struct mu_check_verdict { /* Of the newest crash that the verdict tolerated. */
 enum mu_check_preview_result {
     MU_CHECK_PREVIEW_HARMLESS,   /* No disruption was previewed, and none happened. */
     MU_CHECK_PREVIEW_DISRUPTIVE, /* Exactly the previewed disruptions happened. */
-    MU_CHECK_PREVIEW_RACE_EXACT, /* More was possible, but the planned ones happened. */
-    MU_CHECK_PREVIEW_RACE_LOST,  /* Other possible ones happened. */
-    MU_CHECK_PREVIEW_OVERTAKEN,  /* A fault or a timer has changed the outcome. */
+    MU_CHECK_PREVIEW_SCORE_EXACT, /* A promotion score changed, but the planned ones happened. */
+    MU_CHECK_PREVIEW_SCORE_LOST, /* A promotion score changed, and other listed ones happened. */
+    MU_CHECK_PREVIEW_RACE_EXACT, /* An announced race occurred, but the planned ones happened. */
+    MU_CHECK_PREVIEW_RACE_LOST,  /* An announced race occurred, and other ones happened. */
+    MU_CHECK_PREVIEW_FAULT,      /* A missing agent or an unrelated score changed the outcome. */
+    MU_CHECK_PREVIEW_TIMER,      /* A timer changed the outcome. */
     MU_CHECK_PREVIEW_RESULTS,
 };
 
@@ -230,11 +233,14 @@ void mu_check_preview_begin(struct mu_sim *sim);
 /* An agent on 'node' is asked for an operation. */
 void mu_check_preview_exec(struct mu_sim *sim, const char *node,
                            const struct mu_exec_request *request);
+/* The daemon of 'node' has handled an event. */
+void mu_check_preview_step(struct mu_sim *sim, uint32_t node);
 /* An agent is missing. */
 void mu_check_preview_note_interference(struct mu_sim *sim);
-/* A recurring monitor reports this promotion score. */
-void mu_check_preview_note_score(struct mu_sim *sim, uint32_t node, const char *resource,
-                                 uint32_t score);
+/* An agent is about to report this promotion score, or with 0 to remove it. Returns false if it has
+ * to keep the score that the preview assumes. */
+bool mu_check_preview_admit_score(struct mu_sim *sim, uint32_t node, const char *resource,
+                                  uint32_t score, bool is_recurring);
 /* Powers on the remote node that an earlier stage has destroyed. Returns false if there is none. */
 bool mu_check_preview_repair(struct mu_sim *sim);
 

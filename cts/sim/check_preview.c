@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Invariant D1: a change that meets no fault causes all the certain disruptions of its
- * preview, and none that the preview does not list.
+/* Invariant D1: a change that meets no fault causes exactly the planned disruptions of its preview.
  *
  * A cluster that has recovered gets one change after another. Each is previewed on a dump of the
  * state, and compared with what the agents are asked to do until the cluster is idle again.
+ *
+ * What the preview lists as possible is accepted only if its cause has occurred: an agent has
+ * changed a promotion score, a plan was replaced before its end, or a timer or a retry was due.
  * Only fencings must match if an agent is missing, if a timer has changed one of the plans, or if
  * the monitor of an instance that the change does not touch reports a new promotion score. */
 
@@ -12,19 +14,26 @@
 #include "base/array.h"
 #include "base/panic.h"
 #include "cts/sim/sim.h"
+#include "model/failure_mark.h"
 #include "model/lookup.h"
 #include "replica/state_dump.h"
 #include "review/review.h"
 #include "sched/sched.h"
 
-enum { CHANGES_COUNT = 8, POLL_US = 250000, CALM_US = 2500000 };
+enum {
+    CHANGES_COUNT = 12,
+    FREE_CHANGES_COUNT = 8, /* After these, the agents keep their scores, as previews assume. */
+    POLL_US = 250000,
+    CALM_US = 2500000,
+};
 
 struct entry {
     const char *text; /* Such as "stop p1 on n2". */
-    bool is_fencing;
+    const char *kind;
+    const char *resource; /* Null for a fencing. */
     int32_t previewed;
-    int32_t certain;  /* Of those that were previewed. */
-    bool is_possible; /* It may happen any number of times. */
+    int32_t certain;     /* Of those that were previewed. */
+    int32_t conditional; /* Of the certain ones: a new score can prevent them. */
     int32_t observed;
 };
 
@@ -38,17 +47,30 @@ struct mu_check_preview {
     const struct mu_plan_chain *chain; /* Null after a refusal. */
     mu_disruptions possible;           /* Those on any node. */
     bool has_fault;
+    bool has_new_score;
+    bool has_race;      /* The cluster had a cause to leave the previewed plans. */
+    uint64_t position;  /* Of the newest state that was seen. */
+    uint64_t open_plan; /* The number of its plan, if that has open actions; or 0. */
     int64_t asked_us;
     int64_t busy_us; /* When the cluster was last seen at work. */
 };
 
 static bool
-is_possible(const struct mu_check_preview *self, const char *kind, const char *resource)
+is_applicable(const struct mu_check_preview *self, const struct mu_disruption *possible)
 {
-    const char *id = mu_arena_strndup(self->arena, resource, strcspn(resource, ":"));
+    return self->has_new_score || (self->has_race && possible->condition == MU_DISRUPTION_ALWAYS);
+}
+
+/* Returns whether 'entry' may happen any number of times. */
+static bool
+is_possible(const struct mu_check_preview *self, const struct entry *entry)
+{
+    const char *name = entry->resource ? entry->resource : "";
+    const char *id = mu_arena_strndup(self->arena, name, strcspn(name, ":"));
 
     return MU_ANY(one, self->possible.items, self->possible.count,
-                  strcmp(mu_outcome_disruption_name(one->kind), kind) == 0 &&
+                  is_applicable(self, one) &&
+                      strcmp(mu_outcome_disruption_name(one->kind), entry->kind) == 0 &&
                       strcmp(one->resource, id) == 0);
 }
 
@@ -64,8 +86,9 @@ find_entry(struct mu_sim *sim, const char *kind, const char *resource, const cha
     if (!entry) {
         entry = mu_vec_add(&sim->world.arena, &self->entries);
         *entry = (struct entry){.text = text,
-                                .is_fencing = !resource,
-                                .is_possible = resource && is_possible(self, kind, resource)};
+                                .kind = mu_arena_strdup(&sim->world.arena, kind),
+                                .resource =
+                                    resource ? mu_arena_strdup(&sim->world.arena, resource) : NULL};
     }
     return entry;
 }
@@ -88,6 +111,28 @@ mu_check_preview_exec(struct mu_sim *sim, const char *node, const struct mu_exec
     }
 }
 
+static bool
+is_open(const struct mu_state_action *action)
+{
+    return action->kind == MU_ACTION_RESOURCE && action->task != MU_TASK_MONITOR &&
+           action->run != MU_RUN_DONE;
+}
+
+void
+mu_check_preview_step(struct mu_sim *sim, uint32_t node)
+{
+    struct mu_check_preview *self = sim->checks.preview;
+    const struct mu_state *state = mu_core_get_state(sim->nodes[node].core);
+
+    if (!self || !mu_sim_node_is_active(sim, node) || state->position <= self->position) {
+        return;
+    }
+    self->position = state->position;
+    self->has_race |= self->open_plan != 0 && self->open_plan != state->plan_number;
+    self->open_plan =
+        MU_ANY(one, state->actions, state->actions_count, is_open(one)) ? state->plan_number : 0;
+}
+
 void
 mu_check_preview_note_interference(struct mu_sim *sim)
 {
@@ -103,8 +148,9 @@ acts_on(const struct mu_plan_step *step, uint32_t node, const char *resource)
                   one->node == node && mu_text_equal_or_null(one->op.resource, resource));
 }
 
-void
-mu_check_preview_note_score(struct mu_sim *sim, uint32_t node, const char *resource, uint32_t score)
+bool
+mu_check_preview_admit_score(struct mu_sim *sim, uint32_t node, const char *resource,
+                             uint32_t score, bool is_recurring)
 {
     struct mu_check_preview *self = sim->checks.preview;
     const struct mu_status *status;
@@ -112,18 +158,25 @@ mu_check_preview_note_score(struct mu_sim *sim, uint32_t node, const char *resou
     uint32_t index;
 
     if (!self || !self->chain) {
-        return;
+        return true;
     }
     status = self->chain->steps[0].snapshot->status;
     index = mu_status_find_node(status, sim->nodes[node].name);
-    if (index == MU_CONFIG_NONE ||
-        MU_ANY(step, self->chain->steps, self->chain->count, acts_on(step, index, resource))) {
-        return;
+    if (index == MU_CONFIG_NONE) {
+        return true;
     }
     known = mu_lookup_transient(&status->nodes[index],
                                 mu_text_make(self->arena, "master-%s", resource));
-    self->has_fault |=
-        !known || !mu_text_equal_or_null(known->value, mu_text_make(self->arena, "%u", score));
+    if (mu_text_equal_or_null(known ? known->value : "0", mu_text_make(self->arena, "%u", score))) {
+        return true;
+    }
+    if (self->changes_count > FREE_CHANGES_COUNT) {
+        return false;
+    }
+    self->has_new_score = true;
+    self->has_fault |= is_recurring && !MU_ANY(step, self->chain->steps, self->chain->count,
+                                               acts_on(step, index, resource));
+    return true;
 }
 
 static void
@@ -133,6 +186,7 @@ record_entry(struct mu_sim *sim, const char *kind, const struct mu_disruption *o
 
     entry->previewed++;
     entry->certain += one->is_possible ? 0 : 1;
+    entry->conditional += one->condition == MU_DISRUPTION_IF_SAME_SCORES ? 1 : 0;
     mu_sim_story_tell(sim, 0, "preview: %s%s", one->is_possible ? "possibly " : "", entry->text);
 }
 
@@ -150,8 +204,9 @@ record_disruptions(struct mu_sim *sim, struct mu_review_outcome *outcome)
         const struct mu_disruption *one = &list.items[--list.count];
 
         *mu_vec_add(self->arena, &self->possible) = *one;
-        mu_sim_story_tell(sim, 0, "preview: possibly %s %s on any node",
-                          mu_outcome_disruption_name(one->kind), one->resource);
+        mu_sim_story_tell(sim, 0, "preview: possibly %s %s on any node%s",
+                          mu_outcome_disruption_name(one->kind), one->resource,
+                          one->condition == MU_DISRUPTION_IF_NEW_SCORE ? " after a new score" : "");
     }
     for (size_t i = 0; i < list.count; i++) {
         record_entry(sim, mu_outcome_disruption_name(list.items[i].kind), &list.items[i]);
@@ -234,6 +289,12 @@ is_same_action(const struct mu_action *left, const struct mu_action *right)
            left->primitive == right->primitive;
 }
 
+static int64_t
+elapsed_ms(const struct mu_check_preview *self)
+{
+    return (self->busy_us + CALM_US - self->asked_us) / 1000;
+}
+
 /* Returns whether the time that the change has taken gives 'step' another plan. */
 static bool
 is_changed_by_timer(const struct mu_check_preview *self, const struct mu_plan_step *step)
@@ -242,7 +303,7 @@ is_changed_by_timer(const struct mu_check_preview *self, const struct mu_plan_st
     const struct mu_plan *old;
     const struct mu_plan *new;
 
-    later.now_ms += (self->busy_us + CALM_US - self->asked_us) / 1000;
+    later.now_ms += elapsed_ms(self);
     if (later.now_ms < step->plan->next_change_ms) {
         return false;
     }
@@ -254,42 +315,86 @@ is_changed_by_timer(const struct mu_check_preview *self, const struct mu_plan_st
 }
 
 static bool
-is_overtaken(const struct mu_check_preview *self)
+has_expired_mark(const struct mu_status_node *node, int64_t now_ms)
 {
-    return self->has_fault || (self->chain && MU_ANY(step, self->chain->steps, self->chain->count,
-                                                     is_changed_by_timer(self, step)));
+    struct mu_failure_mark mark;
+    uint32_t at = 0;
+
+    while (mu_failure_mark_next(node->attributes, node->attributes_count, &at, &mark)) {
+        if (mark.until_ms > 0 && mark.until_ms <= now_ms) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool
-is_violated(const struct entry *entry)
+has_timer_or_retry(const struct mu_check_preview *self, const struct mu_plan_step *step)
 {
-    return entry->observed < entry->certain ||
-           (entry->observed > entry->previewed && !entry->is_possible);
+    const struct mu_status *status = step->snapshot->status;
+    const int64_t end_ms = step->snapshot->now_ms + elapsed_ms(self);
+
+    return self->chain->has_due_retry || step->expected != step->plan ||
+           is_changed_by_timer(self, step) ||
+           MU_ANY(node, status->nodes, status->nodes_count, has_expired_mark(node, end_ms));
+}
+
+static bool
+is_overtaken(const struct mu_check_preview *self)
+{
+    return self->has_fault || (self->chain && MU_ANY(step, self->chain->steps, self->chain->count,
+                                                     has_timer_or_retry(self, step)));
+}
+
+static bool
+is_violated(const struct mu_check_preview *self, const struct entry *entry)
+{
+    if (!self->has_race && !self->has_new_score) {
+        return entry->observed != entry->previewed;
+    }
+    return entry->observed < entry->certain - (self->has_new_score ? entry->conditional : 0) ||
+           (entry->observed > entry->previewed && !is_possible(self, entry));
+}
+
+static enum mu_check_preview_result
+classify_change(const struct mu_check_preview *self, bool has_violation)
+{
+    const bool is_exact =
+        !MU_ANY(one, self->entries.items, self->entries.count, one->previewed != one->observed);
+
+    if (has_violation && self->has_fault) {
+        return MU_CHECK_PREVIEW_FAULT;
+    }
+    if (has_violation && self->chain &&
+        MU_ANY(step, self->chain->steps, self->chain->count, is_changed_by_timer(self, step))) {
+        return MU_CHECK_PREVIEW_TIMER;
+    }
+    if (!MU_ANY(one, self->possible.items, self->possible.count, is_applicable(self, one))) {
+        return self->entries.count > 0 ? MU_CHECK_PREVIEW_DISRUPTIVE : MU_CHECK_PREVIEW_HARMLESS;
+    }
+    if (self->has_new_score) {
+        return is_exact ? MU_CHECK_PREVIEW_SCORE_EXACT : MU_CHECK_PREVIEW_SCORE_LOST;
+    }
+    return is_exact ? MU_CHECK_PREVIEW_RACE_EXACT : MU_CHECK_PREVIEW_RACE_LOST;
 }
 
 static void
 compare_disruptions(struct mu_sim *sim)
 {
     const struct mu_check_preview *self = sim->checks.preview;
-    const struct entry *wrong =
-        MU_FIND(one, self->entries.items, self->entries.count, one->previewed != one->observed);
-    const struct entry *fencing =
-        MU_FIND(one, self->entries.items, self->entries.count, one->is_fencing && is_violated(one));
     const struct entry *violation =
-        MU_FIND(one, self->entries.items, self->entries.count, is_violated(one));
+        MU_FIND(one, self->entries.items, self->entries.count, is_violated(self, one));
+    const struct entry *fencing = MU_FIND(one, self->entries.items, self->entries.count,
+                                          !one->resource && is_violated(self, one));
+    const enum mu_check_preview_result result = classify_change(self, violation != NULL);
 
     if (self->is_refusal_previewed != (self->request->state == MU_SIM_REQUEST_REFUSED)) {
         mu_sim_fail(sim, "D1: only the %s has refused the change",
                     self->is_refusal_previewed ? "preview" : "cluster");
     }
-    if (violation && is_overtaken(self)) {
-        sim->checks.previews[MU_CHECK_PREVIEW_OVERTAKEN]++;
+    sim->checks.previews[result]++;
+    if (result == MU_CHECK_PREVIEW_FAULT || result == MU_CHECK_PREVIEW_TIMER) {
         violation = fencing;
-    } else if (self->possible.count > 0) {
-        sim->checks.previews[wrong ? MU_CHECK_PREVIEW_RACE_LOST : MU_CHECK_PREVIEW_RACE_EXACT]++;
-    } else {
-        sim->checks.previews[self->entries.count > 0 ? MU_CHECK_PREVIEW_DISRUPTIVE
-                                                     : MU_CHECK_PREVIEW_HARMLESS]++;
     }
     if (violation) {
         mu_sim_fail(sim, "D1: \"%s\" was previewed %d times, and happened %d times",
@@ -330,6 +435,7 @@ on_poll(struct mu_sim *sim, const struct mu_sim_event *event)
         mu_sim_fail(sim, "D1: the cluster does not become idle after a change");
     } else if (sim->world.now_us - self->busy_us >= CALM_US) {
         if (self->request) {
+            self->has_race |= is_overtaken(self);
             compare_disruptions(sim);
         }
         if (sim->is_failed || self->changes_count == CHANGES_COUNT) {

@@ -511,12 +511,16 @@ report_previews(void)
     const uint32_t *counts = board->previews;
     uint32_t disruptive = counts[MU_CHECK_PREVIEW_DISRUPTIVE];
 
-    printf("previews: %" PRIu32 " compared, of which %" PRIu32 " had disruptions; %" PRIu32
-           " more listed possible ones, of which %" PRIu32 " left the plan; %" PRIu32
-           " were changed by a fault or a timer\n",
+    printf("previews: %" PRIu32 " had to be exact, of which %" PRIu32 " had disruptions; %" PRIu32
+           " met a new promotion score, of which %" PRIu32 " left the plan; %" PRIu32
+           " met a race, of which %" PRIu32 " left the plan; %" PRIu32
+           " were changed by a fault and %" PRIu32 " by a timer\n",
            counts[MU_CHECK_PREVIEW_HARMLESS] + disruptive, disruptive,
+           counts[MU_CHECK_PREVIEW_SCORE_EXACT] + counts[MU_CHECK_PREVIEW_SCORE_LOST],
+           counts[MU_CHECK_PREVIEW_SCORE_LOST],
            counts[MU_CHECK_PREVIEW_RACE_EXACT] + counts[MU_CHECK_PREVIEW_RACE_LOST],
-           counts[MU_CHECK_PREVIEW_RACE_LOST], counts[MU_CHECK_PREVIEW_OVERTAKEN]);
+           counts[MU_CHECK_PREVIEW_RACE_LOST], counts[MU_CHECK_PREVIEW_FAULT],
+           counts[MU_CHECK_PREVIEW_TIMER]);
     if (disruptive < count_min) {
         printf("FAILED: fewer than %" PRIu32 " compared previews had disruptions; run more seeds\n",
                count_min);

@@ -589,12 +589,11 @@ say_score(struct mu_sim *sim, const struct mu_sim_op *op, int32_t rc)
                    mu_sim_world_chance(&sim->agents.prng, 300);
 
     if (score > 0 && (rc == RC_OK || rc == RC_PROMOTED) &&
-        (is_stop || is_look || is_named(op, "start"))) {
+        (is_stop || is_look || is_named(op, "start")) &&
+        mu_check_preview_admit_score(sim, op->node, sim->agents.names[op->resource],
+                                     is_stop ? 0 : score, op->interval_ms > 0)) {
         mu_sim_client_score(sim, op->node, sim->agents.names[op->resource],
                             is_stop ? 0 : score);
-        if (op->interval_ms > 0) {
-            mu_check_preview_note_score(sim, op->node, sim->agents.names[op->resource], score);
-        }
     }
 }
 

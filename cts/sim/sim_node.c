@@ -709,6 +709,7 @@ step(struct mu_sim *sim, uint32_t node, const struct mu_event *given)
     if (!sim->is_failed) {
         flush(sim, node);
         mu_check_state_step(sim, node);
+        mu_check_preview_step(sim, node);
         if (self->feature_level == 0 && mu_sim_node_is_active(sim, node) &&
             mu_state_level(mu_core_get_state(self->core)) < MU_FEATURE_LEVEL) {
             mu_sim_feature_note(sim, MU_SIM_UPGRADE);
