@@ -455,7 +455,7 @@ mu_protect_write_exclusions(struct mu_cib_edit *edit, const struct mu_protect *p
 
         if (node->fault && !mu_protect_find_object(edit->doc, id)) {
             /* A probe would find the node's own database, and the cluster would stop it. */
-            const bool is_foreign = protect->setup && protect->takeover.is_unit_new;
+            const bool is_foreign = protect->database && protect->takeover.is_unit_new;
 
             code = mu_protect_apply_crm(edit, "location %s %s %s-inf: %s", id, protect->name,
                                         is_foreign ? "resource-discovery=never " : "", node->name);

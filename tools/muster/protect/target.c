@@ -27,6 +27,12 @@ on_signal(int number)
     errno = saved_errno;
 }
 
+bool
+mu_protect_is_interrupted(void)
+{
+    return caught_signal != 0;
+}
+
 int
 mu_protect_block_signals(void)
 {
@@ -168,8 +174,9 @@ mu_protect_take_targets(struct mu_cib_edit *edit, void *context)
 static int
 release_run(struct mu_protect *protect)
 {
-    int code = stage_run(protect, MU_PROTECT_UNDO);
+    int code = stage_run(protect, MU_PROTECT_UNDO_PREPARE);
 
+    code = code ? code : stage_run(protect, MU_PROTECT_UNDO);
     code = code ? code
                 : mu_cib_edit_run(protect->tool, commit_edit,
                                   &(struct commit){protect, MU_PROTECT_UNDO_CONFIGURE});
