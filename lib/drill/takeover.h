@@ -69,6 +69,7 @@ struct mu_takeover {
     bool is_unit_new;        /* The cluster does not manage one of the units yet. */
     bool is_address_new;     /* The cluster does not manage the address yet. */
     bool is_address_changed; /* The address is new, or gets other parameters. */
+    json_t *directories;     /* An array of the paths that move with the service, or null. */
     MU_VEC(struct mu_takeover_node) nodes;
     struct mu_takeover_node *holder; /* Where the service is and stays, or null. */
     MU_VEC(struct mu_takeover_finding) findings;
