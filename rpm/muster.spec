@@ -338,6 +338,7 @@ fi
 %{agents}/muster/ip
 %{agents}/muster/ping
 %{agents}/muster/schedule
+%{agents}/muster/volume
 %{system_lib}/systemd/catalog/muster.catalog
 %{system_lib}/sysusers.d/muster.conf
 %{helpers}/muster-check
@@ -385,6 +386,7 @@ fi
 %{agents}/muster/ip
 %{agents}/muster/ping
 %{agents}/muster/schedule
+%{agents}/muster/volume
 %{system_lib}/sysusers.d/muster.conf
 %{helpers}/muster-check
 %{helpers}/muster-inventory

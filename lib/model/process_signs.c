@@ -10,7 +10,7 @@
 /* OCF agents that configure the kernel, or only keep a state, besides those for addresses. */
 static const char PROCESSLESS[] =
     "IPsrcaddr Route SendArp portblock iface-vlan iface-bridge "
-    "Filesystem LVM LVM-activate Raid1 mdraid crypt ZFS drbd exportfs symlink "
+    "Filesystem LVM LVM-activate Raid1 mdraid crypt ZFS drbd exportfs symlink volume "
     "Dummy Stateful Delay MailTo attribute ping ethmonitor diskfree";
 
 /* OCF agents whose service does not keep its environment. */

@@ -17,7 +17,7 @@ writes_shared_data(const struct mu_config_resource *resource)
 {
     static const char *const agents[] = {
         "Filesystem", "LVM",  "LVM-activate",     "Raid1",  "VirtualDomain", "Xen",
-        "ZFS",        "drbd", "iSCSILogicalUnit", "mdraid",
+        "ZFS",        "drbd", "iSCSILogicalUnit", "mdraid", "volume",
     };
 
     return resource->kind == MU_RESOURCE_PRIMITIVE && resource->agent_class == MU_AGENT_OCF &&

@@ -105,8 +105,9 @@ mu_finding_lease_check_rooms(const struct mu_leases *leases, bool has_quorum_dev
 static const char *
 shared_storage_find(const struct mu_config *config)
 {
-    static const char *const types[] = {"Filesystem", "LVM-activate", "LVM",    "lvmlockd",
-                                        "controld",   "iscsi",        "mdraid", "Raid1"};
+    static const char *const types[] = {"Filesystem", "LVM-activate", "LVM",
+                                        "lvmlockd",   "controld",     "iscsi",
+                                        "mdraid",     "Raid1",        "volume"};
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
         const struct mu_config_resource *resource = &config->resources[i];
