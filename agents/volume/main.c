@@ -180,7 +180,9 @@ is_bound(const struct agent *agent, const char *directory)
     const struct mu_mounts_file origin = mu_mounts_locate(AT_FDCWD, origin_get(agent, directory));
     const struct mu_mounts_file target = mu_mounts_locate(AT_FDCWD, directory);
 
-    return origin.device != 0 && origin.device == target.device && origin.inode == target.inode;
+    /* A mount on the directory propagates to its origin, so the two can be equally wrong. */
+    return target.device == mu_mounts_locate(AT_FDCWD, agent->root).device &&
+           origin.device == target.device && origin.inode == target.inode;
 }
 
 static int

@@ -159,7 +159,7 @@ primitive nas ocf:muster:volume params source=nas:/export directories=/run/nas m
         wait_on("node2")
         self.settle()
         self.good("resource", "stop", "disk", "nas")
-        self.assertEqual(self.lab.events("fence"), [])
+        self.assertEqual(self.lab.events("power-confirmed"), [])
 
 
 if __name__ == "__main__":
