@@ -2,10 +2,12 @@
 """What the guests boot: Debian's kernel, an initramfs, and an overlay copy of this machine.
 
 apt downloads the packages from this machine's sources. They are only unpacked, never installed
-here: sbd would reset this machine.
+here: sbd would reset this machine. They stay in /var/cache/muster-vm; remove it to get newer ones.
 """
 
 import contextlib
+import fcntl
+import lzma
 import os
 import re
 import shutil
@@ -21,7 +23,8 @@ sys.path.insert(0, str(HERE.parent / "lab"))
 import booted
 
 WAIT_S = 600
-BOOT_MODULES = "virtio_pci 9pnet_virtio 9p overlay virtio_blk virtio_net crc32c_generic ext4".split()
+CACHE = Path("/var/cache/muster-vm")
+BOOT_MODULES = "virtio_pci 9pnet_virtio 9p overlay virtio_blk virtio_net virtio_console crc32c_generic ext4".split()
 READY = "test-shell: ready"
 # One command per line in base64, answered by its output and "@@ STATUS".
 SHELL = f"""exec </dev/ttyS1 >/dev/ttyS1 2>&1
@@ -44,6 +47,17 @@ ExecStart=/bin/sh /usr/local/lib/test-shell
 [Install]
 WantedBy=multi-user.target
 """
+INSTALL = """set -e
+printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d
+chmod +x /usr/sbin/policy-rc.d
+mkdir -p /run/lock
+cd /root
+rm -f /var/lib/man-db/auto-update
+DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-unsafe-io \\
+    -o Dir::Cache::archives=/mnt install --no-install-recommends $*
+rm -rf /usr/sbin/policy-rc.d /etc/apt/sources.list* /var/lib/apt/lists/*
+echo 'APT::Get::Assume-Yes "1";' >/etc/apt/apt.conf.d/99test
+"""
 # Emulation is slow: start little, and wait long.
 TRIM = """set -e
 cd "$1"
@@ -63,40 +77,72 @@ def run_on_host(*arguments: object) -> str:
     return subprocess.check_output(list(map(str, arguments)), stdin=subprocess.DEVNULL, text=True, timeout=WAIT_S)
 
 
+def list_modules(root: Path, names: Sequence[str]) -> list[str]:
+    """Returns the files of kernel modules and of their dependencies, in the order of loading."""
+    version = next(root.glob("lib/modules/*")).name
+    listing = run_on_host("modprobe", "-d", root, "-S", version, "--show-depends", "-a", *names)
+    return list(dict.fromkeys(re.findall(r"^insmod (\S+)", listing, re.M)))
+
+
+def download(root: Path, packages: Sequence[str]) -> None:
+    (root / "debs/partial").mkdir(parents=True)
+    run_on_host("apt-get", "install", "-qq", "--download-only", "--reinstall", "--no-install-recommends",
+                "-o", f"Dir::Cache::archives={root}/debs", "-o", "DPkg::Lock::Timeout=300", *packages)
+    for name in "bin", "sbin", "lib":
+        (root / "usr" / name).mkdir(parents=True)
+        (root / name).symlink_to(f"usr/{name}")
+    for deb in root.glob("debs/*.deb"):
+        run_on_host("sh", "-c", 'dpkg-deb --fsys-tarfile "$1" | tar -x --keep-directory-symlink -C "$2"',
+                    "sh", deb, root)
+    shutil.rmtree(root / "debs")
+
+
+def prepare_kernel(root: Path) -> None:
+    """Emulation would spend seconds on decompressing the kernel, and on the types and signatures of modules."""
+    kernel = next(root.glob("boot/vmlinuz-*"))
+    packed = kernel.read_bytes()
+    (root / "boot/vmlinux").write_bytes(lzma.LZMADecompressor().decompress(packed[packed.index(b"\xfd7zXZ\0"):]))
+    run_on_host("depmod", "-b", root, kernel.name.partition("-")[2])
+    for module in list_modules(root, [*BOOT_MODULES, "drbd", "autofs4"]):
+        run_on_host("objcopy", "--remove-section=.BTF", module)
+
+
+def unpack(packages: Sequence[str]) -> Path:
+    """Returns a directory with the kernel, 'packages', and the dependencies that this machine lacks."""
+    root = CACHE / "+".join(["kernel", *packages])
+    CACHE.mkdir(exist_ok=True)
+    with (CACHE / "lock").open("wb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not root.exists():
+            kernel = re.findall(r": (linux-image-\d\S+)", run_on_host("apt-cache", "depends", "linux-image-amd64"))
+            if not kernel:
+                sys.exit('package "linux-image-amd64" not found; run "apt-get update"')
+            partial = CACHE / "partial"
+            shutil.rmtree(partial, ignore_errors=True)
+            download(partial, [kernel[0], "busybox-static", *packages])
+            prepare_kernel(partial)
+            partial.rename(root)
+    return root
+
+
 class Image:
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: Path, packages: Sequence[str]) -> None:
         self.directory = directory
-        self.unpacked = directory / "unpacked"
+        self.unpacked = unpack(packages)
         self.files = booted.Machine()
 
-    def unpack(self, packages: Sequence[str]) -> None:
-        """Unpacks the kernel, 'packages', and the dependencies that this machine lacks."""
-        debs = self.directory / "debs"
-        (debs / "partial").mkdir(parents=True)
-        self.directory.chmod(0o755)  # apt downloads as an unprivileged user.
-        kernel = re.findall(r": (linux-image-\d\S+)", run_on_host("apt-cache", "depends", "linux-image-amd64"))
-        if not kernel:
-            sys.exit('package "linux-image-amd64" not found; run "apt-get update"')
-        run_on_host("apt-get", "install", "-qq", "--download-only", "--reinstall", "--no-install-recommends",
-                    "-o", f"Dir::Cache::archives={debs}", "-o", "DPkg::Lock::Timeout=300",
-                    kernel[0], "busybox-static", *packages)
-        for name in "bin", "sbin", "lib":
-            (self.unpacked / "usr" / name).mkdir(parents=True)
-            (self.unpacked / name).symlink_to(f"usr/{name}")
-        for deb in debs.glob("*.deb"):
-            run_on_host("sh", "-c", 'dpkg-deb --fsys-tarfile "$1" | tar -x --keep-directory-symlink -C "$2"',
-                        "sh", deb, self.unpacked)
+    def install(self, packages: Sequence[str]) -> None:
+        """Installs packages into the image with apt, which the guests cannot use for lack of an uplink."""
+        (CACHE / "archives/partial").mkdir(parents=True, exist_ok=True)
+        run_on_host("systemd-nspawn", "-q", "--register=no", "--keep-unit", "--pipe", "-D", self.files.root,
+                    f"--bind={CACHE}/archives:/mnt", f"--machine=image{os.getpid()}",
+                    "sh", "-c", INSTALL, "sh", *packages)
 
     def make_initramfs(self) -> None:
-        kernel = next(self.unpacked.glob("boot/vmlinuz-*"))
-        version = kernel.name.partition("-")[2]
-        kernel.rename(self.directory / "vmlinuz")
-        run_on_host("depmod", "-b", self.unpacked, version)
-        listing = run_on_host("modprobe", "-d", self.unpacked, "-S", version, "--show-depends", "-a", *BOOT_MODULES)
         root = self.directory / "initramfs"
         (root / "modules").mkdir(parents=True)
         (root / "bin").mkdir()
-        for number, module in enumerate(dict.fromkeys(re.findall(r"^insmod (\S+)", listing, re.M))):
+        for number, module in enumerate(list_modules(self.unpacked, BOOT_MODULES)):
             shutil.copy(module, root / f"modules/{number:02}-{os.path.basename(module)}")
         shutil.copy(self.unpacked / "bin/busybox", root / "bin")
         shutil.copy(HERE / "init", root)
@@ -117,9 +163,8 @@ def prepare(packages: Sequence[str] = ()) -> Iterator[Image]:
     """The caller adds its files to the image, and then calls finish()."""
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     with tempfile.TemporaryDirectory(prefix="muster-vm.", dir="/var/tmp") as directory:
-        image = Image(Path(directory))
+        image = Image(Path(directory), packages)
         try:
-            image.unpack(packages)
             image.make_initramfs()
             image.files.make()
             yield image

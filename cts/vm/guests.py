@@ -23,6 +23,12 @@ from guest_image import READY, WAIT_S, Image, run_on_host
 
 NAMESPACE = f"muster-vm-{os.getpid()}"
 BRIDGE = "ring"  # The interface that cts/lab/bmc.py expects.
+# With random addresses, QEMU would translate a program again each time that it runs.
+# The other options omit self-tests, hardening and tracing, which are slow in emulation.
+KERNEL_OPTIONS = ("console=ttyS0 quiet norandmaps mitigations=off cryptomgr.notests init_on_alloc=0 audit=0"
+                  " no_timer_check tsc=reliable nowatchdog rodata=off lsm=capability noreplace-smp"
+                  " initcall_blacklist=tracer_init_tracefs,trace_eval_init,ftrace_check_for_weak_functions,"
+                  "init_kprobe_trace,load_system_certificate_list,init_ima,i8042_init,slab_sysfs_init")
 
 
 def ip(*arguments: str) -> None:
@@ -32,32 +38,36 @@ def ip(*arguments: str) -> None:
 def make_disk(path: Path, megabytes: int) -> list[str]:
     with path.open("ab") as file:
         file.truncate(megabytes << 20)
-    return ["-drive", f"if=none,id={path.name},format=raw,file={path},file.locking=off",
+    return ["-drive", f"if=none,id={path.name},format=raw,file={path},file.locking=off,cache=unsafe",
             "-device", f"virtio-blk-pci,drive={path.name},share-rw=on"]
 
 
 class Guest:
+    memory_mb = 768
+
     def __init__(self, node: int, image: Image, directory: Path, options: Sequence[str]) -> None:
         self.node = node
         self.base = directory / f"n{node}"
         self.pidfd: Optional[int] = None
-        self.options = [*options, "-kernel", image.directory / "vmlinuz",
+        self.options = [*options, "-kernel", image.unpacked / "boot/vmlinux",
                         "-initrd", image.directory / "initramfs.cpio"]
-        for name, megabytes in ("sbd", 8), ("shared", 256), (f"n{node}-data", 64), (f"n{node}-root", 512):
-            self.options += make_disk(directory / name, megabytes)
+        self.options += [*make_disk(directory / "sbd", 8), *make_disk(directory / "shared", 256),
+                         *self.make_data_disk(), *make_disk(directory / f"n{node}-root", 2048)]
         for tag, path in ("image", image.files.root), ("modules", image.unpacked / "usr/lib/modules"):
             self.options += ["-virtfs",
                              f"local,path={path},mount_tag={tag},security_model=none,readonly=on,multidevs=remap"]
         run_on_host("mkfs.ext4", "-qF", f"{self.base}-root")
         ip("tuntap", "add", f"tap{node}", "mode", "tap")
 
+    def make_data_disk(self) -> list[str]:
+        return make_disk(Path(f"{self.base}-data"), 64)
+
     def start(self) -> None:
         self.kill()
         self.link("up")
-        # With random addresses, QEMU would translate a program again each time that it runs.
         run_on_host("ip", "netns", "exec", NAMESPACE, "qemu-system-x86_64", "-machine", "q35", "-accel", "tcg",
-                    "-m", "768", "-nodefaults", "-display", "none",
-                    "-append", f"console=ttyS0 quiet norandmaps mitigations=off guest_number={self.node}",
+                    "-m", str(self.memory_mb), "-nodefaults", "-display", "none",
+                    "-append", f"{KERNEL_OPTIONS} guest_number={self.node}",
                     "-serial", f"file:{self.base}.console",
                     "-serial", f"unix:{self.base}.shell,server=on,wait=off",
                     "-qmp", f"unix:{self.base}.qmp,server=on,wait=off",
@@ -123,9 +133,9 @@ class Guest:
         link.readline()
         return link
 
-    def qmp(self, command: str) -> str:
+    def qmp(self, command: str, **arguments: object) -> str:
         with self.monitor("qmp", WAIT_S) as link:
-            print(json.dumps({"execute": command}), file=link, flush=True)
+            print(json.dumps({"execute": command, "arguments": arguments}), file=link, flush=True)
             return link.readline().strip()
 
     def watch_reset(self, seconds: float) -> Callable[[], Optional[float]]:
@@ -147,13 +157,21 @@ class Guest:
 
 
 @contextlib.contextmanager
+def network() -> Iterator[None]:
+    run_on_host("ip", "netns", "add", NAMESPACE)
+    try:
+        ip("link", "add", BRIDGE, "up", "type", "bridge")
+        yield
+    finally:
+        run_on_host("ip", "netns", "delete", NAMESPACE)
+
+
+@contextlib.contextmanager
 def boot(image: Image, count: int, options: Sequence[str] = ()) -> Iterator[list[Guest]]:
     """Boots guests with new disks. 'options' are passed to QEMU."""
     with contextlib.ExitStack() as stack:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory(dir=image.directory)))
-        run_on_host("ip", "netns", "add", NAMESPACE)
-        stack.callback(run_on_host, "ip", "netns", "delete", NAMESPACE)
-        ip("link", "add", BRIDGE, "up", "type", "bridge")
+        stack.enter_context(network())
         guests = [Guest(node, image, directory, options) for node in range(1, count + 1)]
         for guest in guests:
             stack.callback(guest.kill)

@@ -12,7 +12,6 @@ import atexit
 import contextlib
 import os
 import shutil
-import subprocess
 import sys
 
 sys.dont_write_bytecode = True
@@ -24,19 +23,6 @@ from bmc import Bmc
 from guest_image import WAIT_S, Image, prepare
 from guests import boot
 from lab import run_tests
-
-INSTALL = """set -e
-printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d
-chmod +x /usr/sbin/policy-rc.d
-mkdir -p /run/lock
-cd /root
-rm -f /var/lib/man-db/auto-update
-DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-unsafe-io \\
-    install --no-install-recommends $* kmod ./muster_*.deb \\
-    pacemaker- pacemaker-cli-utils-
-rm -rf /usr/sbin/policy-rc.d /etc/apt/sources.list* /var/lib/apt/lists/*
-echo 'APT::Get::Assume-Yes "1";' >/etc/apt/apt.conf.d/99test
-"""
 
 
 class Guides(guide.Runner):
@@ -55,11 +41,7 @@ class Guides(guide.Runner):
             shutil.copy(package, image.files.path("root"))
         names = {word for step in self.steps if step.command.startswith("apt install ")
                  for word in step.command.split()[2:]}
-        done = subprocess.run(
-            ["systemd-nspawn", "-q", "--register=no", "--keep-unit", "--pipe", "-D", image.files.root,
-             f"--machine=guides{os.getpid()}", "sh", "-c", INSTALL, "sh", *names],
-            stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False, timeout=WAIT_S)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        image.install([*names, "kmod", "./muster_*.deb", "pacemaker-", "pacemaker-cli-utils-"])
 
     def event_setup(self, _kind: str) -> None:
         self.nodes = ["node1", "node2"]
