@@ -254,6 +254,9 @@ class Review(LabTest):
         self.good("--wait", "configure", "delete", "mail")
         return self.update, f"primitive mail {DUMMY}"
 
+    def case_ignored(self):
+        return self.update, "clone webs web meta clone-max=2000"
+
     def case_job_loss(self):
         job = self.good("job", "submit", "--once", "--node", "node2", "--", "sleep", "1000").strip()
         self.addCleanup(self.good, "job", "cancel", job)
@@ -333,6 +336,11 @@ class Review(LabTest):
         self.assertEqual(done.returncode, 1)
         self.assertNotIn("bad", self.configuration())
         self.assertEqual(self.lab.shell("node1", "pgrep -ox musterd"), daemon)
+
+    def test_an_ignored_setting_is_reported_by_the_change_that_adds_it(self):
+        self.assertIn("exceeds the limit",
+                      self.done("configure", "clone", "webs", "web", "meta", "clone-max=2000").stderr)
+        self.assertNotIn("exceeds the limit", self.done("node", "attribute", "node1", "set", "rack", "1").stderr)
 
     def test_concurrent_writers_all_succeed(self):
         self.lab.shell("node1", "seq 16 | xargs -P16 -I@ muster node attribute node1 set writer-@ on")

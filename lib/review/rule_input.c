@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/index.h"
 #include "base/text.h"
 #include "crm/agent_check.h"
 #include "job/schedule_config.h"
@@ -174,5 +175,28 @@ mu_rule_check_limit(struct mu_review *review)
         mu_rule_report(review, excess->object, excess->message)->remedies = excess->remedies;
     } else {
         submatches_check(review);
+    }
+}
+
+/* Only a plan shows these faults, so the validation of the input has not reported them. */
+void
+mu_rule_check_ignored(struct mu_review *review)
+{
+    const struct mu_plan *plan = mu_outcome_get_plan(review->outcome);
+    const struct mu_plan *former;
+    struct mu_index reported;
+
+    if (plan->warnings_count == plan->known_warnings_count) {
+        return;
+    }
+    former = mu_rule_get_former_plan(review);
+    mu_index_init(&reported, review->arena);
+    for (uint32_t i = 0; i < former->warnings_count; i++) {
+        (void)mu_index_add(&reported, former->warnings[i], 0);
+    }
+    for (uint32_t i = plan->known_warnings_count; i < plan->warnings_count; i++) {
+        if (mu_index_add(&reported, plan->warnings[i], 0)) {
+            (void)mu_rule_report(review, NULL, plan->warnings[i]);
+        }
     }
 }
