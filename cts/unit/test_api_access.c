@@ -309,6 +309,9 @@ START_TEST(the_log_names_the_user)
     line = log_capture(FIXTURE_ADMIN, "{'request': 'fence', 'node': 'n1\\nforged'}");
     ck_assert(strstr(line, "fence node=n1") && !strstr(line, "\nforged"));
     ck_assert_str_eq(log_capture(FIXTURE_ADMIN, "{'request': 'nodes'}"), "");
+    line = log_capture(FIXTURE_OPERATOR, "{'request': 'config', 'xml': 'x', 'digest': '0'}");
+    ck_assert(strstr(fixture.response.data, "send the complete configuration"));
+    ck_assert_str_eq(line, "");
 }
 END_TEST
 

@@ -28,6 +28,7 @@ struct mu_api_access {
     struct mu_acl_view view;
     struct mu_access_log log;
     struct mu_errbuf refusal; /* Why the current request was refused, or empty. */
+    int refusal_error;
 };
 
 struct mu_api_access *
@@ -174,6 +175,7 @@ json_send_unfiltered(struct mu_api *api, uint64_t client, json_t *answer)
 void
 mu_api_access_refuse(struct mu_api *api, uint64_t client, int error, const char *text)
 {
+    api->access->refusal_error = error;
     /* The text of another error can quote a secret from the request. */
     mu_errbuf_set(&api->access->refusal, "%s",
                   error == -EPERM || error == -EACCES ? text : strerror(-error));
@@ -202,6 +204,10 @@ mu_api_access_run_logged(struct mu_api *api, const struct mu_api_call *call,
 
     refusal[0] = '\0';
     handler(api, call);
+    if (refusal[0] && api->access->refusal_error == -EBADMSG &&
+        json_object_get(call->request, "digest")) {
+        return; /* This response only asks the client to send the complete configuration. */
+    }
     if (mu_access_log_make_entry(&who, call->request, refusal[0] ? refusal : NULL, &api->scratch,
                                  &entry)) {
         mu_api_worker_run_in_daemon(
