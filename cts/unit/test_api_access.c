@@ -215,6 +215,10 @@ END_TEST
     FIXTURE_WEB_ROLE \
     "<acl_permission id='d' kind='deny' xpath=\"//*[@id='web']//*[@name='priority']\"/>"
 
+#define TERMINATE(value) \
+    "<nodes>", "<node id='9' uname='n9'><instance_attributes id='i'>" \
+               "<nvpair id='n' name='terminate' value='" value "'/></instance_attributes></node>"
+
 static const struct {
     bool is_permitted;
     const char *permissions;
@@ -263,6 +267,12 @@ static const struct {
     {false, FIXTURE_WEB_ROLE, IN_META,
      "<nvpair id='n' name='note' value='old'/><nvpair id-ref='n' name='container'/>"},
     {false, FIXTURE_WEB_ROLE, IN_META, "<nvpair id='n' name='remote-node' value='retired'/>"},
+    /* An attribute requests a fencing. */
+    {false, MAY("//nodes"), TERMINATE("true")},
+    {false, MAY("//nodes"), TERMINATE("2")},
+    {true, MAY("//nodes"), TERMINATE("false")},
+    {true, MAY("//nodes|//status"), TERMINATE("true")},
+    {true, MAY("//configuration"), TERMINATE("true")},
 };
 
 START_TEST(a_role_covers_what_the_cluster_reads)
@@ -310,7 +320,7 @@ START_TEST(the_log_names_the_user)
     ck_assert(strstr(line, "fence node=n1") && !strstr(line, "\nforged"));
     ck_assert_str_eq(log_capture(FIXTURE_ADMIN, "{'request': 'nodes'}"), "");
     line = log_capture(FIXTURE_OPERATOR, "{'request': 'config', 'xml': 'x', 'digest': '0'}");
-    ck_assert(strstr(fixture.response.data, "send the complete configuration"));
+    ck_assert(strstr((const char *)fixture.response.data, "send the complete configuration"));
     ck_assert_str_eq(line, "");
 }
 END_TEST

@@ -8,6 +8,7 @@
 #include "api/node_query.h"
 #include "api/request.h"
 #include "api/service_log.h"
+#include "base/array.h"
 #include "base/field.h"
 #include "base/text.h"
 #include "base/value.h"
@@ -268,41 +269,6 @@ config_restore_hidden(struct mu_acl_view *view, const struct mu_doc *current, st
     return full;
 }
 
-static int
-config_authorize(struct mu_acl_view *view, struct mu_request *change, struct mu_arena *scratch,
-                 struct mu_errbuf *err)
-{
-    struct mu_doc *current =
-        cib_copy_without(view->cib, mu_doc_first_named(mu_doc_root(view->cib), "status"));
-    struct mu_doc *wanted;
-    struct mu_text_buffer text;
-    int rc = -EACCES;
-
-    wanted = config_restore_hidden(view, current, change->xml, scratch, err);
-    if (wanted) {
-        rc = mu_acl_override_check(scratch, current, wanted, &view->user, err);
-    }
-    if (rc == 0) {
-        rc = mu_acl_root_check_escalation(scratch, current, wanted, &view->user, err);
-    }
-    if (rc == 0) {
-        rc = mu_acl_effective_check(scratch, current, wanted, &view->user, err);
-    }
-    if (rc == 0) {
-        mu_text_buffer_init(&text, scratch);
-        /* Indented as by the tools, so that the members read only what has changed. */
-        mu_doc_write_pretty(mu_doc_first(mu_doc_root(wanted)), 1, &text);
-        change->xml = (struct mu_span){(const unsigned char *)text.data, text.length};
-        /* The authorization holds only for this revision. */
-        if (!change->base_revision) {
-            change->base_revision = mu_show_revision_name(view->state, scratch, false);
-        }
-    }
-    mu_doc_free(wanted);
-    mu_doc_free(current);
-    return rc;
-}
-
 /* Returns the XPath of the status elements that 'change' modifies, or null. */
 static const char *
 change_status_xpath(const struct mu_request *change, struct mu_arena *arena)
@@ -334,6 +300,110 @@ change_status_xpath(const struct mu_request *change, struct mu_arena *arena)
         break;
     }
     return NULL;
+}
+
+static int
+status_authorize(const struct mu_acl_view *view, const struct mu_request *change,
+                 struct mu_arena *scratch, struct mu_errbuf *err)
+{
+    const struct mu_doc_element *status;
+    struct mu_doc_path found = {0};
+    const char *path;
+    int rc = 0;
+
+    path = change_status_xpath(change, scratch);
+    status = mu_doc_first_named(mu_doc_root(view->cib), "status");
+    if (!path || (change->node && strchr(change->node, '\'')) ||
+        (change->resource && strchr(change->resource, '\'')) ||
+        mu_doc_path_find(view->cib, path, scratch, &found, err) < 0 || found.count == 0) {
+        /* To create an element requires write access to its container. */
+        return mu_acl_check_write(view->acl, status ? status : mu_doc_root(view->cib), "change",
+                                  err);
+    }
+    for (size_t i = 0; i < found.count && rc == 0; i++) {
+        rc = mu_acl_check_write(view->acl, found.items[i], "change", err);
+    }
+    return rc;
+}
+
+static bool
+is_terminating(const struct mu_config_block *set)
+{
+    return MU_ANY(pair, set->pairs, set->pairs_count,
+                  mu_text_equal(pair->name, "terminate") &&
+                      (mu_value_bool(pair->value, false) || mu_value_number(pair->value, 0) > 0));
+}
+
+/* Returns whether 'node', which may be null, has a true "terminate" under any rule. */
+static bool
+has_terminate(const struct mu_config_node *node)
+{
+    return node &&
+           MU_ANY(set, node->attributes.blocks, node->attributes.count, is_terminating(set));
+}
+
+/* The permanent attribute "terminate" fences a node, so it needs the permission for a fencing. */
+static int
+terminate_authorize(const struct mu_acl_view *view, const struct mu_doc *wanted,
+                    struct mu_arena *scratch, struct mu_errbuf *err)
+{
+    const struct mu_config *config;
+    struct mu_errbuf cause;
+    int rc = mu_config_read(scratch, wanted, MU_CONFIG_LENIENT, &config, err);
+
+    for (uint32_t i = 0; rc == 0 && i < config->nodes_count; i++) {
+        const struct mu_request fence = {.type = MU_REQUEST_FENCE, .node = config->nodes[i].name};
+
+        if (has_terminate(&config->nodes[i]) &&
+            !has_terminate(mu_config_find_node(view->state->config, fence.node)) &&
+            status_authorize(view, &fence, scratch, &cause) < 0 &&
+            !mu_acl_root_explain_equivalence(scratch, view->cib, &view->user)) {
+            mu_errbuf_set(
+                err,
+                "permission denied: user \"%s\" may not set \"terminate\", which fences the node; this requires write access to the node's status",
+                view->user.name);
+            rc = -EACCES;
+        }
+    }
+    return rc;
+}
+
+static int
+config_authorize(struct mu_acl_view *view, struct mu_request *change, struct mu_arena *scratch,
+                 struct mu_errbuf *err)
+{
+    struct mu_doc *current =
+        cib_copy_without(view->cib, mu_doc_first_named(mu_doc_root(view->cib), "status"));
+    struct mu_doc *wanted;
+    struct mu_text_buffer text;
+    int rc = -EACCES;
+
+    wanted = config_restore_hidden(view, current, change->xml, scratch, err);
+    if (wanted) {
+        rc = mu_acl_override_check(scratch, current, wanted, &view->user, err);
+    }
+    if (rc == 0) {
+        rc = mu_acl_root_check_escalation(scratch, current, wanted, &view->user, err);
+    }
+    if (rc == 0) {
+        rc = mu_acl_effective_check(scratch, current, wanted, &view->user, err);
+    }
+    if (rc == 0) {
+        mu_text_buffer_init(&text, scratch);
+        /* Indented as by the tools, so that the members read only what has changed. */
+        mu_doc_write_pretty(mu_doc_first(mu_doc_root(wanted)), 1, &text);
+        change->xml = (struct mu_span){(const unsigned char *)text.data, text.length};
+        /* The authorization holds only for this revision. */
+        if (!change->base_revision) {
+            change->base_revision = mu_show_revision_name(view->state, scratch, false);
+        }
+        if (strstr(text.data, "terminate")) {
+            rc = terminate_authorize(view, wanted, scratch, err);
+        }
+    }
+    mu_doc_free(wanted);
+    mu_doc_free(current);
+    return rc;
 }
 
 /* READ and WRITE were checked when the request was admitted. */
@@ -382,10 +452,6 @@ request_authorize(const struct mu_authorize_client *client, struct mu_request *c
                   struct mu_arena *scratch, struct mu_errbuf *err)
 {
     struct mu_acl_view *view = client->view;
-    const struct mu_doc_element *status;
-    struct mu_doc_path found = {0};
-    const char *path;
-    int rc = 0;
 
     if (!view) {
         return 0;
@@ -405,19 +471,7 @@ request_authorize(const struct mu_authorize_client *client, struct mu_request *c
         mu_acl_override_may_set(scratch, view->cib, &view->user, change->node, change->name)) {
         return 0;
     }
-    path = change_status_xpath(change, scratch);
-    status = mu_doc_first_named(mu_doc_root(view->cib), "status");
-    if (!path || (change->node && strchr(change->node, '\'')) ||
-        (change->resource && strchr(change->resource, '\'')) ||
-        mu_doc_path_find(view->cib, path, scratch, &found, err) < 0 || found.count == 0) {
-        /* To create an element requires write access to its container. */
-        return mu_acl_check_write(view->acl, status ? status : mu_doc_root(view->cib), "change",
-                                  err);
-    }
-    for (size_t i = 0; i < found.count && rc == 0; i++) {
-        rc = mu_acl_check_write(view->acl, found.items[i], "change", err);
-    }
-    return rc;
+    return status_authorize(view, change, scratch, err);
 }
 
 static int
