@@ -816,12 +816,12 @@ mu_setup_run(struct mu_sched *sched)
         sched->has_fence_device = true;
     }
     sched->has_unfencing = sched->is_fencing_enabled && agents_unfence(sched);
-    for (uint32_t i = 0; i < config->resources_count; i++) {
-        traits_read(sched, i);
-    }
     unheeded_warn(sched);
     setup_warn_devices(sched);
     sched->known_warnings_count = (uint32_t)sched->warnings.count;
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        traits_read(sched, i);
+    }
     for (uint32_t i = 0; i < config->resources_count; i++) {
         if (config->resources[i].parent == MU_CONFIG_NONE && !is_left_alone(sched, i)) {
             top_make(sched, i);
