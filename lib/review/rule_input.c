@@ -178,20 +178,22 @@ mu_rule_check_limit(struct mu_review *review)
     }
 }
 
-/* Only a plan shows these faults, so the validation of the input has not reported them. */
+/* Only a plan shows these faults, so the validation of the input has not reported them. The rule
+ * is not advisory, because it also applies to the first configuration, which has no former plan. */
 void
 mu_rule_check_ignored(struct mu_review *review)
 {
-    const struct mu_plan *plan = mu_outcome_get_plan(review->outcome);
+    const struct mu_plan *plan = review->stage == MU_REVIEW_LAST ? review->outcome->plan : NULL;
     const struct mu_plan *former;
     struct mu_index reported;
 
-    if (plan->warnings_count == plan->known_warnings_count) {
+    if (review->obstacle || !plan || plan->suspension ||
+        plan->warnings_count == plan->known_warnings_count) {
         return;
     }
-    former = mu_rule_get_former_plan(review);
+    former = review->outcome->before ? mu_rule_get_former_plan(review) : NULL;
     mu_index_init(&reported, review->arena);
-    for (uint32_t i = 0; i < former->warnings_count; i++) {
+    for (uint32_t i = 0; former && i < former->warnings_count; i++) {
         (void)mu_index_add(&reported, former->warnings[i], 0);
     }
     for (uint32_t i = plan->known_warnings_count; i < plan->warnings_count; i++) {
