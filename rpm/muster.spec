@@ -115,6 +115,18 @@ This package installs Muster's versions of the Pacemaker commands in the paths
 where cluster shells, scripts and the DRBD handlers expect them. The pacemaker
 service starts Muster. It cannot be installed together with Pacemaker.
 
+%package drbd
+Summary:        Mirrored disks for Muster
+Requires:       muster >= %{version}-%{release}
+Requires:       drbd-utils
+Requires:       e2fsprogs
+Requires:       kmod
+Requires:       rsync
+
+%description drbd
+This resource agent mirrors a disk between two nodes of a Muster cluster, with
+DRBD 8.4. It promotes only a copy that has every acknowledged write.
+
 %package postgresql
 Summary:        PostgreSQL replication and failover for Muster
 Requires:       (muster >= %{version}-%{release} or muster-remote >= %{version}-%{release})
@@ -362,7 +374,7 @@ fi
 %{_datadir}/bash-completion/completions/muster
 %{_mandir}/man5/*
 %{_mandir}/man7/muster.7*
-%{_mandir}/man7/muster-[!p]*.7*
+%{_mandir}/man7/muster-[!dp]*.7*
 %{_mandir}/man7/muster-p[!o]*.7*
 %{_mandir}/man8/mu_simulate.8*
 %{_mandir}/man8/muster.8*
@@ -406,6 +418,12 @@ fi
 %{_mandir}/man8/muster-cluster.8*
 %{_mandir}/man8/muster-remoted.8*
 %{_mandir}/man8/muster.8*
+
+%files drbd
+%license COPYING
+%{firewall}/muster-drbd.xml
+%{agents}/muster/drbd
+%{_mandir}/man7/muster-drbd.7*
 
 %files postgresql
 %license COPYING

@@ -25,7 +25,7 @@ from test_package import WEB_PEM  # noqa: E402
 
 SERVICE = "pgrep -fx '/bin/sleep 100000'"
 UNITS = "musterd muster-guard muster-web muster-witness"
-NODE = "muster muster-lab muster-postgresql muster-web muster-witness libmuster0 libmuster-devel"
+NODE = "muster muster-drbd muster-lab muster-postgresql muster-web muster-witness libmuster0 libmuster-devel"
 BARE = """set -e
 dpkg --purge --force-depends pacemaker pacemaker-cli-utils pacemaker-resource-agents
 rm -rf /usr/share/javascript /var/lib/pacemaker /var/log/pacemaker
