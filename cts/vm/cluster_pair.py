@@ -19,7 +19,7 @@ import time
 from pathlib import Path
 from typing import Iterator, Optional, Sequence, TextIO
 
-from guest_image import HERE, READY, WAIT_S, Image, prepare, run_on_host
+from guest_image import HERE, READY, WAIT_S, Image, corosync_conf, prepare, run_on_host
 from guests import BRIDGE, NAMESPACE, Guest, ip, network
 
 NAMES = ("node1", "node2")
@@ -36,7 +36,27 @@ COMMAND = """IFS= read -r -d '' command
 (eval "$command") </dev/null 2>&1
 printf '\\0%s\\n' $?
 """
+# By default the token circles 30 times after each message, which is most of the cost of an idle guest.
+COROSYNC = corosync_conf(NAMES, """token: 8000
+join: 500
+seqno_unchanged_const: 3
+crypto_cipher: aes128
+crypto_hash: sha1
+interface {
+linknumber: 0
+knet_ping_interval: 1000
+knet_ping_timeout: 6000
+knet_pong_count: 1
+}
+""") + "logging {\nsyslog_priority: warning\n}\n"
+# The defaults are those of "muster cluster init", which would cost more than the boot.
+CONFIGURATION = """primitive power stonith:fence_pair params pcmk_host_list=node1,node2
+rsc_defaults resource-stickiness=1 migration-threshold=3 failure-backoff=10s
+"""
 FILES = {
+    "etc/corosync/corosync.conf": COROSYNC,
+    "etc/corosync/authkey": os.urandom(128).hex(),
+    "etc/modprobe.d/test.conf": "blacklist sctp\nblacklist crc32c_intel\n",
     "usr/local/lib/test-shell": LISTENER,
     "usr/local/lib/test-command": COMMAND,
     "etc/systemd/system/musterd.service.d/slow.conf": "[Service]\nWatchdogSec=0\nTimeoutStartSec=600\n",
@@ -52,7 +72,10 @@ cd "$1"
 tar -C "$2" -c . | tar -x --keep-directory-symlink --no-overwrite-dir
 systemd-sysusers --root="$1" 2>/dev/null
 mkdir -p host var/lib/drbd
-rm -f etc/corosync/corosync.conf etc/corosync/authkey lib/systemd/system-generators/rpc-pipefs-generator \\
+systemctl -q --root=. enable musterd
+ln -s /lib/systemd/system/corosync.service etc/systemd/system/multi-user.target.wants
+(cd usr/lib/tmpfiles.d && rm -f systemd* journal* x11* home* man-db* provision* static* tmp.conf var.conf)
+rm -f var/lib/dbus/machine-id lib/systemd/system-generators/rpc-pipefs-generator \\
     lib/systemd/system/sysinit.target.wants/*setup-dev* lib/systemd/system/local-fs.target.wants/*
 find lib/systemd/system/sockets.target.wants -type l ! -name '*journald*' ! -name 'dbus*' -delete
 """
@@ -208,10 +231,8 @@ class Pair:
         return sum(node.cpu_s() for node in self.nodes)
 
     def create_cluster(self) -> None:
-        one, two = self.nodes
-        output = one.run("muster cluster init --name pair --failover patient --no-self-fencing --yes")
-        two.run(re.findall(r"muster cluster join [\d.]+ [\w-]+", output)[0] + " --no-self-fencing --yes && sync")
-        one.wait('muster --wait configure primitive power stonith:fence_pair params pcmk_host_list=node1,node2 && sync')
+        self.nodes[0].run(f"muster cluster wait_for_startup {WAIT_S}; muster wait --timeout {WAIT_S}")
+        self.nodes[0].wait(f"muster --wait configure load update - <<END\n{CONFIGURATION}END")
 
 
 @contextlib.contextmanager

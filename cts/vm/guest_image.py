@@ -77,6 +77,13 @@ def run_on_host(*arguments: object) -> str:
     return subprocess.check_output(list(map(str, arguments)), stdin=subprocess.DEVNULL, text=True, timeout=WAIT_S)
 
 
+def corosync_conf(names: Sequence[str], totem: str = "") -> str:
+    nodes = "".join(f"node {{\nname: {name}\nnodeid: {n}\nring0_addr: 192.0.2.{n}\n}}\n"
+                    for n, name in enumerate(names, 1))
+    return (f"totem {{\nversion: 2\ncluster_name: vm\n{totem}}}\nnodelist {{\n{nodes}}}\n"
+            f"quorum {{\nprovider: corosync_votequorum\ntwo_node: {int(len(names) == 2)}\n}}\n")
+
+
 def list_modules(root: Path, names: Sequence[str]) -> list[str]:
     """Returns the files of kernel modules and of their dependencies, in the order of loading."""
     version = next(root.glob("lib/modules/*")).name

@@ -27,9 +27,10 @@ sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, f"{HERE}/../lab"]
 import booted
-from guest_image import WAIT_S, Image, prepare, run_on_host
+from guest_image import WAIT_S, Image, corosync_conf, prepare, run_on_host
 from guests import Guest, boot
 
+NAMES = ["n1", "n2", "n3"]
 PACKAGES = ["sbd", "drbd-utils", "dlm-controld", "gfs2-utils"]
 # No udev runs. The watchdog of n2 is softdog.
 DEVICES = """[Unit]
@@ -123,13 +124,6 @@ def configure(guest: Guest, text: str, program: str = "muster") -> None:
     run(guest, f"{program} configure load update - <<'END' && sync\n{text}\nEND")
 
 
-def corosync_conf(count: int, totem: str = "") -> str:
-    nodes = "".join(f"node {{\nname: n{n}\nnodeid: {n}\nring0_addr: 192.0.2.{n}\n}}\n"
-                    for n in range(1, count + 1))
-    return (f"totem {{\nversion: 2\ncluster_name: vm\n{totem}}}\nnodelist {{\n{nodes}}}\n"
-            f"quorum {{\nprovider: corosync_votequorum\ntwo_node: {int(count == 2)}\n}}\n")
-
-
 def install(image: Image) -> None:
     files = image.files
     booted.install_into(files)
@@ -144,13 +138,13 @@ def install(image: Image) -> None:
     os.chmod(files.path("usr/lib/ocf/resource.d/heartbeat/marker"), 0o755)
     for path in "mnt/drbd", "mnt/gfs2", "var/lib/drbd":
         os.makedirs(files.path(path), exist_ok=True)
-    image.finish(["n1", "n2", "n3"], "basic.target")
+    image.finish(NAMES, "basic.target")
     run_on_host("systemctl", "-q", f"--root={files.root}", "enable", "test-devices")
 
 
 def start(guests: list[Guest], units: str, totem: str = "") -> None:
     for guest in guests:
-        run(guest, f"echo '{corosync_conf(len(guests), totem)}' >/etc/corosync/corosync.conf"
+        run(guest, f"echo '{corosync_conf(NAMES[:len(guests)], totem)}' >/etc/corosync/corosync.conf"
                    f" && SYSTEMCTL_SKIP_SYSV=1 systemctl enable {units} && sync"
                    f" && systemctl start --no-block {units.split()[0]}")
 
@@ -256,7 +250,7 @@ def check_watchdogs(guests: list[Guest]) -> None:
 
 
 def set_normal_pace(guests: list[Guest]) -> None:
-    conf = corosync_conf(len(guests), "token: 1000\ntoken_coefficient: 200\n")
+    conf = corosync_conf(NAMES[:len(guests)], "token: 1000\ntoken_coefficient: 200\n")
     for guest in guests:
         run(guest, f"echo '{conf}' >/etc/corosync/corosync.conf")
     run(guests[0], "corosync-cfgtool -R")
