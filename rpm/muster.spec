@@ -66,6 +66,8 @@ Recommends:     iputils
 # Corosync encrypts its traffic with a plugin.
 Recommends:     libknet1-plugins-all
 Recommends:     resource-agents
+Recommends:     e2fsprogs
+Recommends:     rsync
 Provides:       muster-remote = %{version}-%{release}
 
 %description
@@ -355,6 +357,7 @@ fi
 %{system_lib}/sysusers.d/muster.conf
 %{helpers}/muster-check
 %{helpers}/muster-inventory
+%{helpers}/setup-data
 %{helpers}/muster-job
 %{helpers}/muster-rsh
 %{helpers}/muster-task
@@ -402,6 +405,7 @@ fi
 %{system_lib}/sysusers.d/muster.conf
 %{helpers}/muster-check
 %{helpers}/muster-inventory
+%{helpers}/setup-data
 %{helpers}/muster-job
 %{helpers}/muster-rsh
 %{helpers}/muster-task

@@ -638,6 +638,8 @@ setup_run(struct step *step)
     int status = -ENOMEM;
 
     mu_drill_set_text(task, "node", mu_drill_get_text(step->inventory->task, "node"));
+    mu_drill_set_text(task, "ocf",
+                      mu_drill_get_text(json_object_get(step->inventory->task, "host"), "ocf"));
     text = json_dumps(task, JSON_COMPACT);
     spawn.options.stdin_fd = text ? mu_file_open_memory(text, strlen(text)) : -1;
     free(text);

@@ -18,7 +18,7 @@
 #include "tools/common/client/request.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/common/config/xml.h"
-#include "tools/muster/protect/protect.h"
+#include "tools/muster/protect/data.h"
 #include "whatif/inject.h"
 
 enum { START_WAIT_MS = 300000, IDLE_WAIT_MS = 300000 };
@@ -61,8 +61,10 @@ group_review(struct mu_protect *protect)
     }
     mu_takeover_review_facts(takeover);
     if (!protect->is_stateless && (takeover->is_unit_new || takeover->is_address_new)) {
-        mu_takeover_review_fencing(takeover, protect->snapshot, true);
-        mu_takeover_review_instances(takeover);
+        mu_takeover_review_fencing(takeover, protect->snapshot, !mu_data_moves_in(protect));
+        if (!protect->data || !protect->data->is_switched) {
+            mu_takeover_review_instances(takeover);
+        }
     }
     return MU_TOOL_OK;
 }
@@ -151,6 +153,10 @@ group_predict(struct mu_protect *protect)
     if (!holder || node == MU_CONFIG_NONE) {
         return MU_TOOL_OK;
     }
+    if (protect->data && !protect->data->is_configured) {
+        protect->after =
+            mu_inject_found_running(takeover->arena, protect->after, node, protect->data->id);
+    }
     if (takeover->is_address_new && !protect->is_address_replaced) {
         kept = protect->address_id;
         protect->after = mu_inject_found_running(takeover->arena, protect->after, node, kept);
@@ -162,6 +168,9 @@ group_predict(struct mu_protect *protect)
             protect->after =
                 mu_inject_found_running(takeover->arena, protect->after, node, unit->id);
         }
+    }
+    if (mu_data_moves_in(protect)) {
+        return MU_TOOL_OK; /* The preview announces a restart anyway. */
     }
     plan =
         mu_snapshot_plan_change(protect->tool, protect->after, mu_cib_edit_before(protect->edit));
@@ -277,7 +286,8 @@ group_inspect_undo(struct mu_protect *protect)
     code = index == MU_CONFIG_NONE ? mu_error_no_resource(protect->tool, protect->name)
                                    : mu_protect_read_group(protect, cib);
     if (!code && protect->snapshot->config->resources[index].children_count >
-                     takeover->units.count + (takeover->address ? 1 : 0)) {
+                     takeover->units.count + (takeover->address ? 1 : 0) +
+                         (mu_data_has_volume(protect, cib) ? 1 : 0)) {
         return mu_tool_fail(protect->tool,
                             "group \"%s\" has further members; first run \"muster configure "
                             "modgroup %s remove ID\" for each of them",
@@ -292,6 +302,9 @@ group_delete(struct mu_cib_edit *edit, const struct mu_protect *protect)
     const struct mu_takeover *takeover = &protect->takeover;
     const char *ids = takeover->address ? protect->address_id : "";
 
+    if (protect->data && protect->data->is_configured) {
+        ids = mu_text_make(takeover->arena, "%s %s", ids, protect->data->id);
+    }
     mu_takeover_foreach_unit(unit, takeover)
     {
         ids = mu_text_make(takeover->arena, "%s %s", ids, unit->id);
@@ -380,8 +393,8 @@ is_cluster_idle(const json_t *status, void *context)
 }
 
 /* Fails if the group is then active anywhere but on the node 'expected', which may be empty. */
-static int
-idle_await(struct mu_protect *protect, const char *expected)
+int
+mu_protect_await_idle(struct mu_protect *protect, const char *expected)
 {
     struct mu_tool *tool = protect->tool;
     json_auto_t *status = NULL;
@@ -392,7 +405,7 @@ idle_await(struct mu_protect *protect, const char *expected)
 
     if (!code && (!is_done || (*places && !mu_text_equal(places, expected)))) {
         return mu_tool_fail(tool,
-                            "cannot release group \"%s\": %s; the group stays in maintenance; "
+                            "cannot continue with group \"%s\", which is now in maintenance: %s; "
                             "check \"muster status\", and repeat the command",
                             protect->name,
                             is_done ? mu_text_make(&tool->arena, "it is recorded on %s", places)
@@ -409,11 +422,11 @@ group_release(struct mu_protect *protect)
     struct mu_tool_voice voice = mu_tool_hush(tool);
     int code = mu_cib_edit_run(tool, group_detach, protect);
 
-    code = code ? code : idle_await(protect, holder ? holder->name : "");
+    code = code ? code : mu_protect_await_idle(protect, holder ? holder->name : "");
     code =
         code ? code
              : mu_request_send(tool, "refresh", (const char *[]){"resource", protect->name, NULL});
-    code = code ? code : idle_await(protect, "");
+    code = code ? code : mu_protect_await_idle(protect, "");
     mu_tool_speak(tool, voice);
     return code;
 }

@@ -11,9 +11,18 @@
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/error.h"
 #include "tools/muster/commands.h"
+#include "tools/muster/protect/data.h"
 
-static const struct mu_protect_target *const service_targets[] = {
-    &mu_protect_group, &mu_protect_address, &mu_protect_check, &mu_protect_units, NULL};
+static const struct mu_protect_target *const service_targets[] = {&mu_protect_group,
+                                                                  &mu_protect_disk,
+                                                                  &mu_protect_address,
+                                                                  &mu_protect_check,
+                                                                  &mu_protect_units,
+                                                                  &mu_protect_data,
+                                                                  NULL};
+/* These undo a command that was interrupted before it created the group. */
+static const struct mu_protect_target *const interrupted_targets[] = {&mu_protect_disk,
+                                                                      &mu_protect_data, NULL};
 static const struct mu_protect_target *const database_targets[] = {&mu_protect_database, NULL};
 
 static bool
@@ -70,6 +79,7 @@ repetition_refuse(struct mu_tool *tool)
         {"--check-text", "a check expects one text"},
         {"--gateway", "an address has one gateway"},
         {"--nodes", "separate the nodes with commas"},
+        {"--disk", "all directories share one device, which has the same path on every node"},
         {"--nic", "an address has one interface"},
     };
 
@@ -128,7 +138,8 @@ options_parse(struct mu_protect *protect)
 static int
 foreign_options_refuse(struct mu_tool *tool, bool is_database)
 {
-    static const char *const of_unit[] = {"--check", "--check-text", "--stateless", NULL};
+    static const char *const of_unit[] = {"--check", "--check-text", "--stateless", "--data",
+                                          "--disk",  "--disk-type",  NULL};
     static const char *const of_database[] = {"--read-ip", "--mode",   "--without-standby",
                                               "--max-lag", "--pgdata", NULL};
 
@@ -169,10 +180,17 @@ static int
 resource_unprotect(struct mu_cib_edit *edit, void *context)
 {
     struct mu_protect *protect = context;
+    int code = MU_TOOL_OK;
 
     protect->targets =
         mu_protect_is_database(protect, edit->doc) ? database_targets : service_targets;
-    return mu_protect_release_targets(edit, protect);
+    if (protect->targets == service_targets && mu_text_is_id(protect->name) &&
+        !mu_protect_find_object(edit->doc, protect->name)) {
+        code = mu_protect_examine_nodes(protect, edit->doc);
+        code = code ? code : mu_data_open(protect, true);
+        protect->targets = protect->data ? interrupted_targets : service_targets;
+    }
+    return code ? code : mu_protect_release_targets(edit, protect);
 }
 
 int

@@ -51,6 +51,7 @@ struct mu_protect {
     const char *nodes_option; /* The text of --nodes, or null. */
     const char *pgdata;       /* The option, resolved, or null. */
     json_t *setup;            /* The task of the step "setup", for an agent's program. */
+    FILE *lock;               /* Held until the command ends, or null. */
     json_t *replies;          /* Owns all replies of the nodes. */
     json_t *steps;            /* For the preview: what happens outside the configuration. */
 };
@@ -70,6 +71,12 @@ MU_NODISCARD int mu_protect_probe_address(struct mu_protect *protect);
 bool mu_protect_is_database(const struct mu_protect *protect, const struct mu_doc *cib);
 /* Returns the canonical path, or else 'path', which may be null. */
 const char *mu_protect_resolve_path(struct mu_arena *arena, const char *path);
+
+/* group.c */
+
+/* Waits until the cluster is idle. Fails if the group is then active elsewhere than on 'expected'.
+ */
+MU_NODISCARD int mu_protect_await_idle(struct mu_protect *protect, const char *expected);
 
 /* protect_config.c */
 
@@ -144,6 +151,8 @@ MU_NODISCARD int mu_protect_run_step(struct mu_protect *protect, const char *ste
 /* The same, but leaves the replies, by node name, to the caller. */
 MU_NODISCARD int mu_protect_collect_step(struct mu_protect *protect, const char *step,
                                          mu_protect_filter *filter, json_t *replies);
+/* Prints the errors in such replies. Returns 'code' if there is none. */
+int mu_protect_report_errors(const struct mu_protect *protect, json_t *replies, int code);
 /* Hands 'value' over to 'protect', and returns it. */
 json_t *mu_protect_keep_json(struct mu_protect *protect, json_t *value);
 /* Adds "NODES: TEXT" to the preview, unless 'filter' selects no node. */

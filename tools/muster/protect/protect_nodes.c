@@ -82,6 +82,9 @@ mu_protect_run_command(struct mu_protect *protect, mu_cib_edit_change *run)
     code = mu_cib_edit_open(tool, true, &edit);
     code = code ? code : cluster_check(protect);
     code = code ? code : run(&edit, protect);
+    if (protect->lock) {
+        (void)fclose(protect->lock);
+    }
     json_decref(protect->replies);
     json_decref(protect->steps);
     protect->edit = NULL;
@@ -199,8 +202,8 @@ mu_protect_collect_step(struct mu_protect *protect, const char *step, mu_protect
     return task_run(protect, task, (struct scope){.filter = filter}, replies);
 }
 
-static int
-errors_report(const struct mu_protect *protect, json_t *replies, int code)
+int
+mu_protect_report_errors(const struct mu_protect *protect, json_t *replies, int code)
 {
     const char *node;
     json_t *reply;
@@ -220,7 +223,8 @@ mu_protect_run_step(struct mu_protect *protect, const char *step, mu_protect_fil
 {
     json_auto_t *replies = json_object();
 
-    return errors_report(protect, replies, mu_protect_collect_step(protect, step, filter, replies));
+    return mu_protect_report_errors(protect, replies,
+                                    mu_protect_collect_step(protect, step, filter, replies));
 }
 
 int
@@ -231,7 +235,7 @@ mu_protect_run_unit_step(struct mu_protect *protect, const char *step,
     int code = task_run(protect, task_make(protect, step, unit), (struct scope){NULL, unit, filter},
                         replies);
 
-    return errors_report(protect, replies, code);
+    return mu_protect_report_errors(protect, replies, code);
 }
 
 static bool
