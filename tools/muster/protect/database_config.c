@@ -20,19 +20,6 @@ param_get(const struct mu_database *database, const struct mu_doc *cib, const ch
     return mu_arena_strdup(database->arena, mu_edit_get(cib, id, MU_EDIT_PARAMS, name));
 }
 
-/* Adds the pairs of "key=value key=value" to 'object'. */
-static void
-pairs_parse(struct mu_arena *arena, const char *text, json_t *object)
-{
-    char *rest = mu_arena_strdup(arena, text);
-
-    for (char *value; (value = strsep(&rest, " "));) {
-        const char *key = strsep(&value, "=");
-
-        mu_field_set(object, key, json_string(value));
-    }
-}
-
 static bool
 is_native(const struct mu_doc_element *element)
 {
@@ -234,7 +221,7 @@ mu_database_read(struct mu_database *database, struct mu_protect *protect, const
     }
     mu_field_set(database->facts, "unit",
                  json_string(mu_edit_get(cib, id, MU_EDIT_META, "former-unit")));
-    pairs_parse(arena, param_get(database, cib, id, "hosts"), database->hosts);
+    mu_protect_parse_pairs(arena, param_get(database, cib, id, "hosts"), database->hosts);
     if (protect->pgdata && !mu_field_text_equals(database->facts, "pgdata", protect->pgdata)) {
         return mu_tool_reject(
             protect->tool, MU_TOOL_FAILED, "--pgdata",
@@ -242,16 +229,6 @@ mu_database_read(struct mu_database *database, struct mu_protect *protect, const
             protect->name);
     }
     return MU_TOOL_OK;
-}
-
-static void
-object_remove(struct mu_cib_edit *edit, const char *id)
-{
-    const struct mu_doc_element *element = mu_protect_find_object(edit->doc, id);
-
-    if (element) {
-        mu_doc_remove(mu_doc_edit(edit->doc, element));
-    }
 }
 
 static int
@@ -281,7 +258,7 @@ old_replace(const struct mu_database *database, struct mu_cib_edit *edit)
             return MU_TOOL_FAILED;
         }
     }
-    object_remove(edit, protect->name);
+    mu_protect_remove_object(edit, protect->name);
     return MU_TOOL_OK;
 }
 
@@ -351,27 +328,12 @@ address_write(struct mu_protect *protect)
     return code ? code : mu_protect_write_limit(edit, protect, protect->address_id);
 }
 
-static const char *
-hosts_format(const struct mu_database *database)
-{
-    const char *text = "";
-    const char *node;
-    json_t *host;
-
-    json_object_foreach(database->hosts, node, host)
-    {
-        text = mu_text_make(database->arena, "%s%s%s=%s", text, *text ? " " : "", node,
-                            json_string_value(host));
-    }
-    return text;
-}
-
 static int
 params_write(const struct mu_database *database, struct mu_cib_edit *edit)
 {
     const char *mode = mu_arguments_text(database->tool, "--mode");
     const struct mu_edit_value values[] = {
-        {MU_EDIT_PARAMS, "hosts", hosts_format(database)},
+        {MU_EDIT_PARAMS, "hosts", mu_protect_format_pairs(database->arena, database->hosts)},
         {MU_EDIT_PARAMS, "replication_password", database->password},
         {MU_EDIT_PARAMS, "mode", mode ? mode : database->old_mode},
         {MU_EDIT_PARAMS, "without_standby", mu_arguments_text(database->tool, "--without-standby")},
@@ -408,7 +370,7 @@ mu_database_write(struct mu_protect *protect)
     int code = database->old_id ? old_replace(database, edit) : MU_TOOL_OK;
 
     if (!database->has_record && !database->is_configured) {
-        object_remove(edit, database->record_id);
+        mu_protect_remove_object(edit, database->record_id);
     }
     code = code ? code : objects_create(database, edit);
     code = code ? code : params_write(database, edit);
@@ -428,7 +390,7 @@ mu_database_delete(struct mu_protect *protect)
                                database->protect->name, database->id};
     int code = MU_TOOL_OK;
 
-    object_remove(edit, database->record_id);
+    mu_protect_remove_object(edit, database->record_id);
     for (size_t i = 0; !code && i < MU_COUNT(ids); i++) {
         code = object_delete(edit, ids[i]);
     }

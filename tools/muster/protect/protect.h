@@ -103,6 +103,11 @@ char *mu_protect_make_type(struct mu_arena *arena, const char *unit);
 /* Sets or removes an attribute of the resource 'id', unless it has that value. */
 MU_NODISCARD int mu_protect_write_value(struct mu_cib_edit *edit, const char *id,
                                         struct mu_edit_value value);
+/* Convert between "key=value key=value" and the fields of 'object'. */
+void mu_protect_parse_pairs(struct mu_arena *arena, const char *text, json_t *object);
+const char *mu_protect_format_pairs(struct mu_arena *arena, json_t *object);
+/* Removes the object 'id' if it exists, but nothing that refers to it. */
+void mu_protect_remove_object(struct mu_cib_edit *edit, const char *id);
 /* Applies statements of the crm language. */
 MU_PRINTF(2, 3)
 int mu_protect_apply_crm(struct mu_cib_edit *edit, const char *format, ...);

@@ -3,6 +3,7 @@
  * keeps what an administrator has added to the group. */
 
 #include "base/array.h"
+#include "base/field.h"
 #include "base/ip.h"
 #include "base/limits.h"
 #include "crm/crm.h"
@@ -427,6 +428,43 @@ mu_protect_apply_crm(struct mu_cib_edit *edit, const char *format, ...)
         return MU_TOOL_FAILED;
     }
     return MU_TOOL_OK;
+}
+
+void
+mu_protect_parse_pairs(struct mu_arena *arena, const char *text, json_t *object)
+{
+    char *rest = mu_arena_strdup(arena, text);
+
+    for (char *value; (value = strsep(&rest, " "));) {
+        const char *key = strsep(&value, "=");
+
+        mu_field_set(object, key, json_string(value));
+    }
+}
+
+const char *
+mu_protect_format_pairs(struct mu_arena *arena, json_t *object)
+{
+    const char *text = "";
+    const char *key;
+    json_t *value;
+
+    json_object_foreach(object, key, value)
+    {
+        text =
+            mu_text_make(arena, "%s%s%s=%s", text, *text ? " " : "", key, json_string_value(value));
+    }
+    return text;
+}
+
+void
+mu_protect_remove_object(struct mu_cib_edit *edit, const char *id)
+{
+    const struct mu_doc_element *element = mu_protect_find_object(edit->doc, id);
+
+    if (element) {
+        mu_doc_remove(mu_doc_edit(edit->doc, element));
+    }
 }
 
 int
