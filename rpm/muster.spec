@@ -427,6 +427,7 @@ fi
 %license COPYING
 %{firewall}/muster-drbd.xml
 %{agents}/muster/drbd
+%{helpers}/setup-drbd
 %{_mandir}/man7/muster-drbd.7*
 
 %files postgresql

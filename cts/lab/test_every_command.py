@@ -15,12 +15,12 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from commands import CHANGES, CONFIGURATION, OTHERS  # noqa: E402
 from lab import DUMMY, Lab, LabTest, run_tests  # noqa: E402
 
-# These need a terminal, a shell, another node, a fence device, a waiting job or systemd;
+# These need a terminal, a shell, another node, a fence device, a waiting job, DRBD or systemd;
 # "configure user" is always refused, and "job map" prints the output of its tasks.
 ONLY_FAILING = re.compile(
     r"top|configure (fencing_topology|commit|user)|node (fence|clearstate|delete)|fence check"
     r"|job (cancel|hold|map|release|retry)|cib use|cibstatus (load|quorum|node|op|ticket|run)"
-    r"|options (set|reset)|cluster (?!status|wait_for_startup).*")
+    r"|mirror .*|options (set|reset)|cluster (?!status|wait_for_startup).*")
 PRINTS_MESSAGES = re.compile("metrics|cluster (?!status).*")
 
 FORMS = ("600", "10min", "2d", "1w", "1h30m", "PT10M")

@@ -38,6 +38,8 @@ WITHOUT = {"top": "it is a full screen",
            "drill": "real services, in doc/operations/drills.md",
            "protect": "real services, in doc/tutorial.md",
            "unprotect": "real services, in cts/lab/test_protect.py",
+           **{f"mirror {verb}": "real DRBD, in cts/vm/mirror_repair.py"
+              for verb in ("promote", "discard", "replace", "grow")},
            "replay": "times and digests, in doc/operations/post-mortem.md",
            "fence disk": "a random UUID, in cts/tools/test_fence_disk.py",
            "cluster force-start": "a power loss, in cts/lab/test_minority.py",

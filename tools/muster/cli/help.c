@@ -138,7 +138,7 @@ static const struct {
 } tasks[] = {
     {"See the state of the cluster", {"status", "check", "history", "why", "top"}},
     {"Operate services and nodes",
-     {"protect", "unprotect", "resource", "node", "maintenance", "cluster", "wait"}},
+     {"protect", "unprotect", "mirror", "resource", "node", "maintenance", "cluster", "wait"}},
     {"Change the configuration",
      {"configure", "plan", "apply", "revisions", "diff", "rollback", "ra"}},
     {"Run jobs and spread load", {"job", "schedule", "balance"}},

@@ -13,16 +13,12 @@
 #include "tools/muster/commands.h"
 #include "tools/muster/protect/data.h"
 
-static const struct mu_protect_target *const service_targets[] = {&mu_protect_group,
-                                                                  &mu_protect_disk,
-                                                                  &mu_protect_address,
-                                                                  &mu_protect_check,
-                                                                  &mu_protect_units,
-                                                                  &mu_protect_data,
-                                                                  NULL};
+static const struct mu_protect_target *const service_targets[] = {
+    &mu_protect_group, &mu_protect_disk,   &mu_protect_address, &mu_protect_check,
+    &mu_protect_units, &mu_protect_mirror, &mu_protect_data,    NULL};
 /* These undo a command that was interrupted before it created the group. */
-static const struct mu_protect_target *const interrupted_targets[] = {&mu_protect_disk,
-                                                                      &mu_protect_data, NULL};
+static const struct mu_protect_target *const interrupted_targets[] = {
+    &mu_protect_disk, &mu_protect_mirror, &mu_protect_data, NULL};
 static const struct mu_protect_target *const database_targets[] = {&mu_protect_database, NULL};
 
 static bool

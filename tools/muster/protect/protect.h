@@ -32,6 +32,7 @@ struct mu_protect {
     const struct mu_protect_target *const *targets; /* Ends with null. */
     struct mu_database *database;                   /* The state of that target, or null. */
     struct mu_data *data;                           /* Null: the service has no data. */
+    struct mu_mirror *mirror;                       /* The state of that target, or null. */
     MU_VEC(struct mu_protect_member) members;       /* In the order of their start. */
     const char *places;         /* The nodes on which the cluster runs the service now. */
     json_t *nodes;              /* The names to which the service is limited, or null. */
