@@ -62,6 +62,7 @@ enum word {
     WORD_CONTAINER,
     WORD_SHUTDOWN_LOCK,
     WORD_BLOCKED,
+    WORD_UNPROVEN,
     WORD_GRANTED,
     WORD_STANDBY,
     WORD_LAST_GRANTED,
@@ -117,6 +118,7 @@ static const char *const words[MU_CIB_STATUS_WORDS_COUNT] = {
     [WORD_CONTAINER] = "container",
     [WORD_SHUTDOWN_LOCK] = "shutdown-lock",
     [WORD_BLOCKED] = "muster-blocked",
+    [WORD_UNPROVEN] = "muster-unproven",
     [WORD_GRANTED] = "granted",
     [WORD_STANDBY] = "standby",
     [WORD_LAST_GRANTED] = "last-granted",
@@ -253,6 +255,9 @@ resource_read(struct reader *reader, const struct mu_doc_stream_tag *tag)
             break;
         case WORD_CONTAINER:
             resource->container = text_of(reader, attr->value);
+            break;
+        case WORD_UNPROVEN:
+            resource->is_unproven = mu_text_equal(text_of(reader, attr->value), "true");
             break;
         case WORD_BLOCKED:
             resource->is_blocked = mu_text_equal(text_of(reader, attr->value), "true");

@@ -12,7 +12,7 @@
 #include "model/status.h"
 
 enum {
-    MU_CIB_STATUS_OP_WORDS = 51, /* The first of these words. */
+    MU_CIB_STATUS_OP_WORDS = 52, /* The first of these words. */
 };
 
 enum mu_cib_status_op_word {

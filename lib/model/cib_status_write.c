@@ -201,6 +201,7 @@ resource_write(struct writer *writer, const struct mu_status_resource *resource)
     attribute(writer, "provider", resource->provider);
     attribute(writer, "type", resource->type);
     attribute(writer, "container", resource->container);
+    attribute(writer, "muster-unproven", resource->is_unproven ? "true" : NULL);
     attribute(writer, "muster-blocked", resource->is_blocked ? "true" : NULL);
     if (resource->shutdown_lock_ms > 0) {
         number(writer, "shutdown-lock", resource->shutdown_lock_ms / 1000);

@@ -19,6 +19,7 @@
 #include "replica/old_reason.h"
 #include "replica/remotes.h"
 #include "replica/removed.h"
+#include "replica/unproven.h"
 
 struct order {
     const struct mu_state_node **sorted; /* By name. */
@@ -210,6 +211,7 @@ histories_fill(const struct mu_state *state, uint32_t node_id,
         resource = &resources[to->resources_count - 1];
         op_fill(row, arena, &ops[i]);
         resource->ops_count++;
+        resource->is_unproven |= row->slot == MU_SLOT_FAILURE && mu_unproven_is_listed(state, row);
     }
     for (uint32_t i = 0; i < to->resources_count; i++) {
         struct mu_status_op *begin = &ops[resources[i].ops - ops];

@@ -7,6 +7,7 @@
 #include "base/array.h"
 #include "base/rows.h"
 #include "base/text.h"
+#include "base/vec.h"
 #include "model/adopt_mark.h"
 #include "model/health_check.h"
 #include "model/names.h"
@@ -61,6 +62,12 @@ agent_find(const struct mu_state *state, const char *resource, struct mu_agent_s
 {
     return state->unproven.agents_count > 0 ? key_find(&state->unproven, key_make(resource, agent))
                                             : NULL;
+}
+
+bool
+mu_unproven_is_listed(const struct mu_state *state, const struct mu_state_history *entry)
+{
+    return agent_find(state, entry->op.resource, entry->agent) != NULL;
 }
 
 static int
@@ -205,19 +212,19 @@ is_obsolete(const struct mu_state *state, const struct mu_state_block *block)
            key_make(block->resource, agent_of(&state->config->resources[index])) != block->key;
 }
 
-static struct mu_params
-stop_params_resolve(struct mu_apply *apply, const struct mu_state_history *stop)
+static enum mu_on_fail
+on_fail_resolve(const struct mu_state *state, uint32_t node_id, struct mu_op op,
+                struct mu_arena *arena)
 {
-    const struct mu_state *state = apply->state;
     const struct mu_params_context context = {
         .config = state->config,
-        .resource = mu_state_find_primitive(state->config, stop->op.resource),
-        .node = mu_state_node_status(state, stop->node_id, apply->scratch),
+        .resource = mu_state_find_primitive(state->config, op.resource),
+        .node = mu_state_node_status(state, node_id, arena),
         .now_ms = state->wall_ms};
     struct mu_params params;
 
-    mu_params_resolve(apply->scratch, &context, "stop", 0, &params);
-    return params;
+    mu_params_resolve(arena, &context, op.name, op.interval_ms, &params);
+    return params.on_fail;
 }
 
 static bool
@@ -263,10 +270,12 @@ mu_unproven_retry_changed(struct mu_apply *apply)
 static bool
 has_own_recovery(struct mu_apply *apply, const struct mu_state_history *stop)
 {
-    const enum mu_on_fail on_fail = stop_params_resolve(apply, stop).on_fail;
+    const enum mu_on_fail on_fail =
+        on_fail_resolve(apply->state, stop->node_id, stop->op, apply->scratch);
 
     return on_fail == MU_ON_FAIL_IGNORE || on_fail == MU_ON_FAIL_BLOCK ||
-           on_fail == MU_ON_FAIL_RESTART || on_fail == MU_ON_FAIL_FENCE;
+           on_fail == MU_ON_FAIL_RESTART ||
+           (on_fail == MU_ON_FAIL_FENCE && !mu_unproven_is_listed(apply->state, stop));
 }
 
 /* Returns whether the agent has started what 'stop' stops, and no monitor has contradicted it. */
@@ -598,6 +607,69 @@ is_proof(const struct mu_state *state, const struct mu_state_history *entry)
            !may_be_found_twice(state, entry);
 }
 
+bool
+mu_unproven_is_fencing_waived(const struct mu_state *state, const struct mu_state_history *failure,
+                              struct mu_arena *arena)
+{
+    const char *id = failure->op.resource;
+    const uint32_t index = mu_state_find_primitive(state->config, id);
+    const struct mu_config_resource *primitive;
+    enum mu_on_fail on_fail;
+
+    if (index == MU_CONFIG_NONE || failure->rc == MU_RC_HEALTH_CHECK ||
+        !mu_unproven_is_listed(state, failure) ||
+        (is_failed_stop(failure) && !mu_unproven_find_block(state, failure->node_id, id))) {
+        return false;
+    }
+    on_fail = on_fail_resolve(state, failure->node_id, failure->op, arena);
+    if (on_fail != MU_ON_FAIL_DEFAULT || !mu_text_equal(failure->op.name, "demote")) {
+        return on_fail == MU_ON_FAIL_FENCE;
+    }
+    /* A demotion inherits the setting from the monitor of the promoted role. */
+    primitive = &state->config->resources[index];
+    return MU_ANY(op, primitive->ops, primitive->ops_count,
+                  monitors_promoted(state, op) &&
+                      on_fail_resolve(state, failure->node_id,
+                                      (struct mu_op){id, op->name, op->interval_ms},
+                                      arena) == MU_ON_FAIL_FENCE);
+}
+
+static bool
+is_recovered(const struct mu_state *state, const struct mu_state_history *failure)
+{
+    const struct mu_state_history *last =
+        mu_evidence_find_last_op(state, failure->node_id, failure->op.resource);
+
+    return last && last->call_id > failure->call_id && !mu_evidence_is_failure(last);
+}
+
+/* After the proof, the record of an old failure would have its node fenced. The fail count stays.
+ */
+static void
+waived_failures_delete(struct mu_apply *apply, uint32_t node_id, uint64_t key)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_state_node_history *history = mu_state_node_history(state, node_id);
+    MU_VEC(const char *) ids = {0};
+
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct mu_state_history *row = &history->rows[i];
+
+        if (row->slot == MU_SLOT_FAILURE && key_make(row->op.resource, row->agent) == key &&
+            mu_unproven_is_fencing_waived(state, row, apply->scratch)) {
+            mu_apply_touch(apply);
+            if (is_recovered(state, row)) {
+                *mu_vec_add(apply->scratch, &ids) = row->op.resource;
+            }
+        }
+    }
+    for (size_t i = 0; i < ids.count; i++) {
+        (void)mu_state_forget(state, &(struct mu_state_filter){.node_id = node_id,
+                                                               .resource = ids.items[i],
+                                                               .failures_only = true});
+    }
+}
+
 void
 mu_unproven_check_proof(struct mu_apply *apply, const struct mu_state_history *entry)
 {
@@ -610,6 +682,9 @@ mu_unproven_check_proof(struct mu_apply *apply, const struct mu_state_history *e
         return;
     }
     key = agent->key;
+    for (uint32_t i = 0; i < apply->state->nodes_count; i++) {
+        waived_failures_delete(apply, apply->state->nodes[i].id, key);
+    }
     list->serial += agent->store_ms == 0;
     key_remove(list, key);
     /* The agent might have been repaired, so only a new failure has a node fenced. */

@@ -5,10 +5,10 @@
 /* Unproven: keeps a resource whose agent has never worked from costing a node.
  *
  * A primitive is unproven from the change that creates it, or gives it another agent, until an
- * operation shows it running. If its stop fails and has no on-fail, the resource is blocked. It
+ * operation shows it running. A failed stop that would fence a node blocks the resource. It
  * then counts as stopped, so that its group can move and its node can leave, but it starts nowhere.
  * The block outlives the history of a node that leaves, because a failed start might have left
- * something there.
+ * something there. For other operations, the scheduler ignores on-fail=fence.
  *
  * Invariants: only what is known to be new, or to outlast a fencing, is listed, so whatever loses
  * the list restores the fencing. Each block belongs to a configured, unproven primitive. */
@@ -29,6 +29,13 @@ void mu_unproven_on_result(struct mu_apply *apply, struct mu_state_history *entr
 
 /* Call it after a result was recorded. If 'entry' shows the resource running, it is proven. */
 void mu_unproven_check_proof(struct mu_apply *apply, const struct mu_state_history *entry);
+
+/* Returns whether the agent of the result 'entry' has never worked for its resource. */
+bool mu_unproven_is_listed(const struct mu_state *state, const struct mu_state_history *entry);
+
+/* Returns whether only the lack of a proof keeps on-fail=fence from applying to 'failure'. */
+bool mu_unproven_is_fencing_waived(const struct mu_state *state,
+                                   const struct mu_state_history *failure, struct mu_arena *arena);
 
 void mu_unproven_on_tick(struct mu_state *state);
 void mu_unproven_on_view(struct mu_state *state);

@@ -986,6 +986,11 @@ op_failed(struct mu_history *history)
     enum mu_answer answer =
         mu_failure_choose_recovery(sched, resource, history->node, history->op);
 
+    /* A new resource costs no node. For its failed stop, the replicas decide that with a block. */
+    if (answer == MU_ANSWER_FENCE && history->known->is_unproven &&
+        history->op->task != MU_OP_TASK_STOP) {
+        answer = MU_ANSWER_RESTART;
+    }
     if (answer == MU_ANSWER_BLOCK && is_stop_retry_due(history)) {
         answer = MU_ANSWER_RESTART;
     }
