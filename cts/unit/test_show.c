@@ -577,6 +577,24 @@ START_TEST(what_the_plan_brings_up_is_no_problem)
 }
 END_TEST
 
+START_TEST(a_repeated_probe_is_not_shown_as_a_deletion)
+{
+    static struct mu_action action = {.kind = MU_ACTION_RESOURCE,
+                                      .task = MU_TASK_DELETE,
+                                      .op.resource = "web",
+                                      .op.name = "delete"};
+    json_auto_t *answer = NULL;
+
+    place("web", NULL, MU_PLAN_NONE, 1, NULL);
+    plan.actions = &action;
+    plan.actions_count = 1;
+    sight.is_idle = false;
+    answer = mu_show_status(&sight, &arena);
+    ck_assert_str_eq(text_of(find(json_object_get(answer, "resources"), "id", "web"), "pending"),
+                     "monitor");
+}
+END_TEST
+
 START_TEST(stopped_by_will_is_no_problem)
 {
     json_t *answer;
@@ -1448,6 +1466,7 @@ main(void)
     tcase_add_test(tcase, an_unmanaged_resource_is_not_listed_as_down);
     tcase_add_test(tcase, no_fence_device_is_a_hazard_once_there_are_resources);
     tcase_add_test(tcase, what_is_no_longer_configured_is_shown);
+    tcase_add_test(tcase, a_repeated_probe_is_not_shown_as_a_deletion);
     tcase_add_test(tcase, stopped_by_will_is_no_problem);
     tcase_add_test(tcase,
                    recovered_failure_is_a_notice_and_the_cluster_healthy);

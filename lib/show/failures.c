@@ -149,7 +149,10 @@ next_steps(const struct report *report, const struct mu_state_history *failure)
             continue;
         }
         mu_text_buffer_add(&text, "%s%s on %s", count ? ", then " : "",
-                           mu_plan_task_name(one->task), status->nodes[one->node].name);
+                           one->task == MU_TASK_DELETE && one->primitive != MU_PLAN_NONE
+                               ? "probe again"
+                               : mu_plan_task_name(one->task),
+                           status->nodes[one->node].name);
         count++;
     }
     if (count > 0) {
@@ -360,6 +363,10 @@ add_failure(struct report *report, const struct mu_state_history *failure)
                                 failure->op.resource);
     problem = problem_make(report, node, &mark, failure_text(node, failure, arena));
     problem.since_ms = failure->changed_ms;
+    if (mu_unproven_is_fencing_waived(report->sight->state, failure, arena)) {
+        problem.message = mu_text_make(
+            arena, "%s; on-fail=fence applies only after the resource has run", problem.message);
+    }
     if (mu_unproven_find_block(report->sight->state, node->id, failure->op.resource)) {
         problem.detail = "blocked: its agent is not known to work, so no node is fenced; correct "
                          "the parameters, repair the agent and clean up, or delete the resource";

@@ -85,7 +85,12 @@ next_planned_action_name(const struct build *build, const struct steps *steps,
                0) {
         i = steps->next[i];
     }
-    return i == MU_PLAN_NONE ? NULL : actions[i].op.name;
+    if (i == MU_PLAN_NONE) {
+        return NULL;
+    }
+    /* The history of a configured resource is deleted only so that it is probed again. */
+    return actions[i].task == MU_TASK_DELETE && item->index != MU_CONFIG_NONE ? "monitor"
+                                                                              : actions[i].op.name;
 }
 
 /* A fence device starts elsewhere without waiting for the fencing of its node, by design. */
