@@ -46,6 +46,19 @@ is_connection_retry(const struct mu_plan_step *step, const struct mu_action *act
     return is_unreachable(mu_plan_chain_find_connected(step->snapshot, action));
 }
 
+/* A node that was connected until now is unclean only because it is about to be fenced. */
+static bool
+awaits_fencing(const struct mu_status_node *node)
+{
+    return node && !node->avoid && node->remote_state == MU_REMOTE_STATE_UNCLEAN;
+}
+
+static bool
+is_premature_connection(const struct mu_plan_step *step, const struct mu_action *action)
+{
+    return awaits_fencing(mu_plan_chain_find_connected(step->snapshot, action));
+}
+
 /* The arrival of a remote node ends a plan, so a move that has waited for it is planned again. */
 static bool
 is_deferred_move(const struct mu_plan_step *step, const struct mu_action *action)
@@ -90,6 +103,16 @@ run_step(const struct builder *builder, const struct mu_plan_step *step)
 
     for (uint32_t i = 0; step->expected != step->plan && i < next->status->nodes_count; i++) {
         next->status->nodes[i].is_reconnect_delayed |= is_unreachable(&next->status->nodes[i]);
+    }
+    for (uint32_t i = 0; i < step->snapshot->status->nodes_count; i++) {
+        const struct mu_status_node *node = &step->snapshot->status->nodes[i];
+        const struct mu_config_node *entry =
+            awaits_fencing(node) ? mu_config_find_node(next->config, node->name) : NULL;
+
+        /* A guest returns with the restart of its container. */
+        if (entry && entry->remote_kind == MU_REMOTE_KIND_REMOTE) {
+            next->status->nodes[i].is_reconnect_delayed = true;
+        }
     }
     return plan_step(builder, next, MU_SCHED_AHEAD | MU_SCHED_IDLE);
 }
@@ -171,6 +194,8 @@ mu_plan_chain_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     while (has_next && chain->count < MU_PLAN_CHAIN_STEPS_MAX) {
         step.plan =
             drop_actions(arena, &step, is_deferred_move, "a remote node is being connected");
+        step.plan =
+            drop_actions(arena, &step, is_premature_connection, "the remote node is being fenced");
         step.expected =
             drop_actions(arena, &step, is_connection_retry, "the remote node is unreachable");
         chain->steps[chain->count++] = step;
