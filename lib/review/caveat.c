@@ -100,6 +100,26 @@ describe_addition(const struct mu_review_outcome *outcome, const struct mu_earli
     return NULL;
 }
 
+static void
+add_absent_members(const struct mu_review_outcome *outcome, mu_caveats *list)
+{
+    const struct mu_config *config = outcome->after->config;
+
+    for (uint32_t i = 0; i < config->nodes_count; i++) {
+        const char *name = config->nodes[i].name;
+
+        if (config->nodes[i].kind == MU_NODE_MEMBER &&
+            !mu_config_find_node(outcome->before->config, name) &&
+            !mu_state_find_node_by_name(outcome->state, name)) {
+            *mu_vec_add(outcome->arena, list) = mu_text_make(
+                outcome->arena,
+                "node \"%s\" was removed or has never joined, and its entry does not make it a member; "
+                "join the machine to the cluster, or delete the entry",
+                name);
+        }
+    }
+}
+
 static mu_caveats
 list_outdated(const struct mu_review_outcome *outcome)
 {
@@ -125,6 +145,7 @@ list_outdated(const struct mu_review_outcome *outcome)
             mu_vec_add(arena, &added)->id = resource->id;
         }
     }
+    add_absent_members(outcome, &list);
     mu_earlier_find_last(arena, outcome->state, added.items, added.count);
     for (size_t i = 0; i < added.count; i++) {
         const char *warning = describe_addition(outcome, &added.items[i]);
