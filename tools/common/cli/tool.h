@@ -70,6 +70,7 @@ struct mu_tool {
     bool is_peer;        /* A command of Pacemaker's, which programs call. */
     bool is_reviewed;    /* The edit is a step of a drain, whose preview has its own review. */
     bool is_refused;     /* Set when the daemon refuses this user. */
+    bool is_continuing;  /* Its next revision belongs to the one that it has just made. */
     bool is_partial;     /* Set when ACLs hide a part of the cluster's CIB. */
     bool is_status_hidden; /* Set when that part includes status that a plan needs. */
     struct mu_tool_past *past; /* --at; see tool_past.h. Null: the present. */

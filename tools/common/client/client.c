@@ -212,7 +212,8 @@ mu_client_sign(const struct mu_tool *tool, json_t *request)
 {
     const char *message = tool->message ? tool->message : tool->line;
 
-    (void)json_object_set_new(request, "program", json_string(tool->program));
+    (void)json_object_set_new(request, "program",
+                              json_string(tool->is_continuing ? MU_CLIENT_CONTINUED : tool->program));
     if (message) {
         json_t *text = json_string(message);
         struct mu_arena arena;

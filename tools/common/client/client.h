@@ -93,4 +93,7 @@ MU_NODISCARD int mu_client_call(struct mu_tool *tool, json_t *request, int64_t t
 MU_NODISCARD int mu_client_subscribe(struct mu_tool *tool, int64_t timeout_ms,
                                      struct mu_connection **ret_ipc);
 
+/* The program of a revision that continues the previous one of the same command. */
+#define MU_CLIENT_CONTINUED "muster (continued)"
+
 #endif /* MU_TOOLS_COMMON_CLIENT_H */

@@ -172,6 +172,7 @@ mu_muster_delete_run(struct mu_tool *tool, int argc, char **argv,
         return code ? code : statement(tool, argc, argv);
     }
     code = stop(tool, &running);
+    tool->is_continuing = true;
     if (!code) {
         code = statement(tool, argc, argv);
         running.renamed = !code && is_rename ? argv[argc - 1] : NULL;
@@ -182,11 +183,10 @@ mu_muster_delete_run(struct mu_tool *tool, int argc, char **argv,
                            "been stopped or %s; run \"muster status\" on "
                            "another node",
                            running.ids[0], is_rename ? "renamed" : "deleted");
-        return code;
-    }
-    if (code || is_rename) {
+    } else if (code || is_rename) {
         running.is_restoring = true;
         restored = quietly(tool, &running);
     }
+    tool->is_continuing = false;
     return code ? code : restored;
 }

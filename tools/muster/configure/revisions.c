@@ -216,7 +216,31 @@ counting_find(struct mu_tool *tool, const json_t *revisions, size_t at, enum cou
     return MU_TOOL_OK;
 }
 
-/* As fetch(), but "-N" also counts the caller's scripts. */
+/* Returns the position of the first revision of the command that made the one at 'at'. The search
+ * ends at a change by another command, which must not be undone. */
+static size_t
+command_start_find(const json_t *revisions, size_t at)
+{
+    for (size_t i = at + 1; i + 1 < json_array_size(revisions); i++) {
+        const json_t *later = json_array_get(revisions, at);
+        const json_t *one = json_array_get(revisions, i);
+
+        if (!mu_writers_is_operator(writer_of(one))) {
+            continue;
+        }
+        if (!mu_field_text_equals(later, "program", MU_CLIENT_CONTINUED) ||
+            !mu_field_text_equals(one, "by", mu_field_text_or(later, "by", "")) ||
+            !mu_field_text_equals(one, "node", mu_field_text_or(later, "node", "")) ||
+            !mu_field_text_equals(one, "message", mu_field_text_or(later, "message", ""))) {
+            break;
+        }
+        at = i;
+    }
+    return at;
+}
+
+/* As fetch(), but "-N" also counts the caller's scripts. Only "-1" covers a whole command, because
+ * existing scripts undo a forced deletion with "-2". */
 static int
 fetch_argument(struct mu_tool *tool, const char *name, struct told *ret_told)
 {
@@ -234,7 +258,9 @@ fetch_argument(struct mu_tool *tool, const char *name, struct told *ret_told)
 
         code = counting_find(tool, revisions, i, &counting);
         if (counting == COUNTED && ++steps == 0) {
-            name = mu_field_text(json_array_get(revisions, i + 1), "revision");
+            const size_t first = ret_told->is_last ? command_start_find(revisions, i) : i;
+
+            name = mu_field_text(json_array_get(revisions, first + 1), "revision");
         }
     }
     return code ? code : fetch(tool, name, ret_told);
