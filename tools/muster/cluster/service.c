@@ -8,7 +8,9 @@
 
 #include "base/array.h"
 #include "base/field.h"
+#include "explain/annotate.h"
 #include "replica/failure_record.h"
+#include "review/outcome.h"
 #include "sys/spawn.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
@@ -18,7 +20,9 @@
 #include "tools/common/client/snapshot.h"
 #include "tools/common/host/local_daemon.h"
 #include "tools/common/client/review.h"
+#include "tools/common/preview/preview.h"
 #include "tools/muster/commands.h"
+#include "whatif/inject.h"
 
 enum { STARTUP_MS = 60000, PAUSE_US = 200000, FETCH_MS = 2000, STATE_SIZE_MAX = 64 };
 
@@ -101,9 +105,34 @@ pacemaker_check(struct mu_tool *tool, const char *verb, const char *unit, const 
                         other);
 }
 
-/* A daemon that does not run moves nothing. */
+static void
+shutdown_preview(struct mu_tool *tool, const char *node)
+{
+    struct mu_arena *arena = &tool->arena;
+    struct mu_state *state;
+    uint32_t coordinator;
+    const struct mu_snapshot *before = mu_snapshot_try(tool, FETCH_MS, &state, &coordinator);
+    const uint32_t index = before ? mu_status_find_node(before->status, node) : MU_CONFIG_NONE;
+    struct mu_review_outcome outcome = {.arena = arena, .before = before};
+    struct mu_text_buffer text;
+
+    if (index == MU_CONFIG_NONE) {
+        mu_tool_warn(tool, "cannot preview the shutdown: the cluster state is not available; "
+                           "run \"muster status\" to see the resources on this node");
+        return;
+    }
+    outcome.xml = state->config_xml;
+    outcome.after = mu_inject_attribute(arena, before, index, "shutdown",
+                                        mu_text_make(arena, "%lld", (long long)(before->now_ms / 1000)));
+    outcome.plan = mu_annotate_plan(arena, outcome.after, MU_SCHED_AHEAD);
+    mu_text_buffer_init(&text, arena);
+    mu_preview_add_outcome(tool, &outcome, NULL, NULL, &text);
+    mu_output_print(text.data);
+}
+
+/* A daemon that does not run moves nothing, and '*ret_node' is then null. */
 static int
-shutdown_review(struct mu_tool *tool)
+shutdown_review(struct mu_tool *tool, const char **ret_node)
 {
     json_auto_t *nodes = NULL;
     int error = mu_client_exchange_within(json_pack("{s:s}", "request", "nodes"), FETCH_MS, &nodes);
@@ -113,6 +142,7 @@ shutdown_review(struct mu_tool *tool)
         mu_tool_warn(tool, "cannot review the effects of the shutdown: musterd did not respond; "
                            "check \"muster status\" on another node");
     }
+    *ret_node = mu_arena_strdup(&tool->arena, local);
     return local ? mu_review_check_departure(tool, MU_REVIEW_SHUTDOWN, local) : MU_TOOL_OK;
 }
 
@@ -123,6 +153,7 @@ service_control(struct mu_tool *tool, int argc, char **argv)
     bool is_leaving = strcmp(verb, "stop") == 0 || strcmp(verb, "restart") == 0;
     const char *unit = mu_local_daemon_name();
     const char *const systemctl[] = {"systemctl", verb, unit, NULL};
+    const char *leaving = NULL;
     int code;
 
     if (mu_arguments_has(tool, "--all")) {
@@ -140,7 +171,7 @@ service_control(struct mu_tool *tool, int argc, char **argv)
     }
     if (!code && is_leaving) {
         block_warn(tool);
-        code = shutdown_review(tool);
+        code = shutdown_review(tool, &leaving);
     }
     if (code) {
         return code;
@@ -150,6 +181,9 @@ service_control(struct mu_tool *tool, int argc, char **argv)
     }
     if (tool->is_dry_run) {
         mu_output_format("systemctl %s %s\n", verb, unit);
+        if (leaving && !tool->file) {
+            shutdown_preview(tool, leaving);
+        }
         return MU_TOOL_OK;
     }
     if (mu_spawn_run(&(struct mu_spawn){.argv = systemctl}, MU_SPAWN_NO_TIMEOUT) != 0) {
