@@ -1063,7 +1063,10 @@ static void
 node_check(struct verify *verify, const struct mu_doc_element *object,
            const char *node)
 {
-    if (is_node(verify, node)) {
+    const struct mu_doc_element *nodes = mu_workspace_section_find(&verify->workspace, "nodes");
+    const bool may_be_hidden = verify->options->may_lack_nodes;
+
+    if (is_node(verify, node) || (may_be_hidden && (!nodes || !mu_doc_first(nodes)))) {
         return;
     }
     if (!verify->lenient &&
@@ -1072,8 +1075,8 @@ node_check(struct verify *verify, const struct mu_doc_element *object,
     }
     if (!verify->lenient || !mu_config_find_node(verify->lenient, node)) {
         mu_report_warning(verify->report, NULL, mu_kinds_name_of(object),
-                          "%s refers to node \"%.80s\", which is not configured",
-                          verify->subject, node);
+                          "%s refers to node \"%.80s\", which is not configured%s",
+                          verify->subject, node, may_be_hidden ? " or is hidden by your roles" : "");
     }
 }
 

@@ -79,6 +79,7 @@ struct mu_verify_options {
     bool (*has_user)(const char *name);   /* Null: their users are not checked. */
     const char *const *names;             /* Objects to look at; null: all. */
     size_t names_count;
+    bool may_lack_nodes;  /* ACLs might hide some nodes. */
     bool may_lack_agents; /* One that is not here is a warning only. */
     int64_t now_ms;       /* Wall clock; 0: whether a date is over is not
                              asked. */

@@ -55,6 +55,7 @@ mu_validate_config(struct mu_agent_rules *rules, const struct mu_doc *doc,
         .names = options->name ? &options->name : NULL,
         .names_count = options->name ? 1 : 0,
         .may_lack_agents = options->may_lack_agents,
+        .may_lack_nodes = options->may_lack_nodes,
         .now_ms = mu_tool_now_ms(),
     };
 
@@ -89,7 +90,8 @@ mu_validate_warn(struct mu_tool *tool, const char *source_name, const struct mu_
                  const struct mu_config *config)
 {
     struct mu_agent_rules rules = {.arena = &tool->arena};
-    struct mu_validate_options options = {.may_lack_agents = true};
+    struct mu_validate_options options = {.may_lack_nodes = tool->is_partial,
+                                          .may_lack_agents = true};
     struct mu_report report;
     struct mu_index reported;
     size_t count = 0;

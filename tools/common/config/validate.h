@@ -17,6 +17,7 @@
 struct mu_validate_options {
     const char *name;      /* The only object to validate; null: all. */
     bool may_lack_agents;  /* Those of other nodes need not be on this one. */
+    bool may_lack_nodes;   /* ACLs might hide some nodes. */
     bool skips_unit_stops; /* The caller checks them for each node. */
     enum mu_verify_roles roles;
 };

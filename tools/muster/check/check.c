@@ -357,7 +357,9 @@ static void
 judge_language(struct check *check, const struct mu_doc *doc)
 {
     struct mu_agent_rules rules = {.arena = &check->tool->arena, .skips_hooks = !check->tool->file};
-    struct mu_validate_options options = {.skips_unit_stops = !check->tool->file};
+    struct mu_validate_options options = {
+        .may_lack_nodes = check->tool->is_partial,
+        .skips_unit_stops = !check->tool->file};
     struct mu_report report;
 
     (void)(mu_validate_config(&rules, doc, &options, &report) != 0);

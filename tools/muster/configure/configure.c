@@ -95,6 +95,7 @@ verify_typed(struct mu_cib_edit *edit, const struct typed *typed)
     const char *name =
         mu_kinds_is_options(kind) ? mu_apply_default_id(kind) : typed->name;
     struct mu_validate_options options = {
+        .may_lack_nodes = tool->is_partial,
         .name = name, .may_lack_agents = true, .roles = mu_validate_role_check_mode(tool)};
     struct mu_report report;
     bool is_wrong;
@@ -395,7 +396,9 @@ static int
 verify_language(struct mu_tool *tool, const struct mu_doc *doc)
 {
     struct mu_agent_rules rules = {.arena = &tool->arena};
-    struct mu_validate_options options = {.may_lack_agents = has_remote_node(tool, doc)};
+    struct mu_validate_options options = {
+        .may_lack_nodes = tool->is_partial,
+        .may_lack_agents = has_remote_node(tool, doc)};
     struct mu_report report;
     int error = mu_validate_config(&rules, doc, &options, &report);
 
