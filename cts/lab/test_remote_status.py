@@ -99,6 +99,17 @@ class Previews(LabTest):
         self.assertRegex(self.preview("node", "fence", "remote1"),
                          r"fence \(reboot\) +remote1 +fencing was requested")
 
+    def test_a_fenced_node_is_not_expected_back(self):
+        shown = self.preview("node", "fence", "remote1")
+        self.assertRegex(shown, r"start +work on node2")
+        self.assertNotRegex(shown, r"start +remote1|up after|start +work on remote1")
+
+    def test_a_shutdown_shows_its_moves(self):
+        self.disconnect()
+        self.settle()
+        self.assertRegex(self.good("--dry-run", "cluster", "stop", node="node2"),
+                         r"(?s)^systemctl stop musterd\n.*start +work on node1")
+
     def test_a_later_plan_shows_its_downtime(self):
         self.disconnect()
         self.assertRegex(self.preview("resource", "start", "remote1"),

@@ -330,6 +330,35 @@ class Review(LabTest):
         self.lab.wait(lambda: self.status()["fencing"] or "known" in self.tool("why", "part").stdout, "a stop fails")
         self.assertEqual(self.status()["fencing"], [])
 
+    def test_a_rollback_undoes_all_revisions_of_a_forced_command(self):
+        before = self.configuration()
+        for offset, *command in ("-1", "delete", "web"), ("-2", "delete", "web"), ("-1", "rename", "web", "www"):
+            self.good("--force", "--wait", "configure", *command)
+            self.good("--yes", "--wait", "rollback", offset)
+            self.assertEqual(self.configuration(), before)
+
+    def test_the_entry_of_a_removed_member_is_outdated(self):
+        response = self.command("root", "configure", "load", "update", "-", text="node 4: node4")
+        self.assertIn("outdated", [one["code"] for one in response["diagnostics"]])
+
+    def test_a_hidden_node_is_not_reported_as_missing(self):
+        self.load("role most write xpath:/cib deny xpath:/cib/configuration/nodes")
+        done = self.lab.run("node1", "runuser", "-u", "olga", "--", "muster", "configure", "location", "near", "web",
+                            "5:", "node1")
+        self.assertNotIn("not configured", done.stdout + done.stderr)
+
+    def test_the_status_explains_why_on_fail_has_fenced_no_node(self):
+        self.lab.install_agent("broken", DATABASE.replace("echo 0 >$state", "exit 1"))
+        self.tool("--wait", "configure", "primitive", "new", "ocf:lab:broken", "op", "start", "on-fail=fence")
+        self.lab.wait(lambda: "on-fail=fence applies only" in json.dumps(self.status()["problems"]), "a start fails")
+        self.assertEqual(self.status()["fencing"], [])
+
+    def test_an_ambiguous_pattern_is_refused_only_with_submatches(self):
+        self.load("location plain /(^a?)+/ 5: node1")
+        done = self.tool("configure", "load", "update", "-", text="location parts /(^a?)+/ rule 5: defined has-%1")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("regular expression", done.stderr)
+
     def test_force_does_not_store_what_kills_the_review(self):
         daemon = self.lab.shell("node1", "pgrep -ox musterd")
         done = self.tool("--force", "configure", "primitive", "bad", "ocf:muster:fatal", "params", "a=1")
