@@ -14,6 +14,7 @@ import socket
 import socketserver
 import subprocess
 import sys
+import tempfile
 import threading
 import time
 from pathlib import Path
@@ -26,7 +27,6 @@ NAMES = ("node1", "node2")
 HOST = "192.0.2.254"
 FENCE_PORT = 623
 SHELL_PORT = 514
-DISK_MB = 512
 # Unlike the serial shell, this one runs commands concurrently.
 LISTENER = f"""mount -t 9p -o trans=virtio,version=9p2000.L,msize=512000 host /host
 echo "{READY}" >/dev/console
@@ -114,9 +114,13 @@ def execute(number: int, command: str, echo: Optional[TextIO] = None) -> tuple[i
 class Node(Guest):
     memory_mb = 1024
 
-    def __init__(self, number: int, image: Image, logs: Path) -> None:
+    def __init__(self, number: int, image: Image, logs: Path, disk_mb: int) -> None:
         self.name = NAMES[number - 1]
+        self.disk = image.directory / f"{self.name}-data"
+        self.disk.touch()
+        os.truncate(self.disk, disk_mb << 20)
         self.is_disk_failed = False
+        self.expected_boots = 0  # What boots() returns unless the guest has reset itself.
         self.used_s = 0.0  # The CPU time of QEMU processes that have exited.
         super().__init__(number, image, image.directory, [
             "-virtfs", f"local,path={logs},mount_tag=host,security_model=none",
@@ -125,11 +129,9 @@ class Node(Guest):
             "-machine", "sata=off,smbus=off,smm=off,i8042=off", "-cpu", "qemu64,+rdrand,-svm", "-S"])
 
     def make_data_disk(self) -> list[str]:
-        with open(f"{self.base}-data", "wb") as file:
-            file.truncate(DISK_MB << 20)
         errors = ",".join(f"inject-error.{index}.event={kind}_aio,inject-error.{index}.iotype={kind}"
                           for index, kind in enumerate(["read", "write"]))
-        return ["-blockdev", f"file,node-name=good,filename={self.base}-data,locking=off,cache.no-flush=on",
+        return ["-blockdev", f"file,node-name=good,filename={self.disk},locking=off,cache.no-flush=on",
                 "-blockdev", f"blkdebug,node-name=failed,image=good,{errors}",
                 "-blockdev", "raw,node-name=data,file=good",
                 "-device", "virtio-blk-pci,drive=data,werror=report,rerror=report,share-rw=on"]
@@ -144,6 +146,7 @@ class Node(Guest):
 
     def start(self) -> None:
         super().start()
+        self.expected_boots = 1
         self.set_disk_failed(self.is_disk_failed)
         self.control("cont")
 
@@ -166,12 +169,11 @@ class Node(Guest):
                          options=[{"driver": "raw", "node-name": "data", "file": "failed" if is_failed else "good"}])
 
     def replace_disk(self) -> None:
-        path = f"{self.base}-data"
-        run_on_host("fallocate", "--punch-hole", "--length", os.path.getsize(path), path)
+        run_on_host("fallocate", "--punch-hole", "--length", os.path.getsize(self.disk), self.disk)
         self.set_disk_failed(False)
 
     def grow_disk(self) -> None:
-        self.control("block_resize", **{"node-name": "data", "size": 2 * os.path.getsize(f"{self.base}-data")})
+        self.control("block_resize", **{"node-name": "data", "size": 2 * os.path.getsize(self.disk)})
 
     def exec(self, command: str) -> tuple[int, str]:
         return execute(self.node, command)
@@ -193,9 +195,9 @@ class Node(Guest):
 
 
 class Pair:
-    def __init__(self, image: Image, logs: Path) -> None:
+    def __init__(self, image: Image, logs: Path, disk_mb: int) -> None:
         self.logs = logs
-        self.nodes = [Node(number, image, logs) for number in (1, 2)]
+        self.nodes = [Node(number, image, logs, disk_mb) for number in (1, 2)]
         self.lock = threading.RLock()  # Guards the power of both nodes.
         self.fenced: list[Node] = []  # The nodes that fencing has powered off while they were running.
         self.is_fencing_broken = False
@@ -230,6 +232,11 @@ class Pair:
     def cpu_s(self) -> float:
         return sum(node.cpu_s() for node in self.nodes)
 
+    def mark_logs(self, text: str) -> None:
+        for name in NAMES:
+            with (self.logs / f"{name}.log").open("a", encoding="utf-8") as log:
+                print(f"=== {text}", file=log)
+
     def create_cluster(self) -> None:
         self.nodes[0].run(f"muster cluster wait_for_startup {WAIT_S}; muster wait --timeout {WAIT_S}")
         self.nodes[0].wait(f"muster --wait configure load update - <<END\n{CONFIGURATION}END")
@@ -254,6 +261,16 @@ def serve_fencing(pair: Pair) -> Iterator[None]:
             server.shutdown()
 
 
+@contextlib.contextmanager
+def log_directory() -> Iterator[Path]:
+    """The directory is kept after an exception."""
+    path = tempfile.mkdtemp(prefix="muster-mirror.", dir=os.environ.get("MUSTER_LAB_LOGS", "/var/tmp"))
+    print(f"logs: {path}", flush=True)
+    yield Path(path).resolve()
+    if "MUSTER_LAB_LOGS" not in os.environ:
+        shutil.rmtree(path)
+
+
 def find_tree() -> str:
     tree = os.environ.get("MUSTER_TREE")
     if not tree or not os.path.exists(f"{tree}/usr/sbin/musterd"):
@@ -262,8 +279,8 @@ def find_tree() -> str:
 
 
 @contextlib.contextmanager
-def start_pair(logs: Path, packages: Sequence[str] = ()) -> Iterator[Pair]:
-    """Boots the guests. The directory 'logs' receives their journals, and is their /host."""
+def start_pair(logs: Path, packages: Sequence[str] = (), disk_mb: int = 512) -> Iterator[Pair]:
+    """Starts the cluster. The directory 'logs' receives their journals, and is their /host."""
     tree = find_tree()
     with prepare() as image, network(), contextlib.ExitStack() as stack:
         if packages:
@@ -278,7 +295,7 @@ def start_pair(logs: Path, packages: Sequence[str] = ()) -> Iterator[Pair]:
         ip("link", "set", "lo", "up")
         ip("address", "add", f"{HOST}/24", "dev", BRIDGE)
         enter_network(NAMESPACE)
-        pair = Pair(image, logs)
+        pair = Pair(image, logs, disk_mb)
         for node in pair.nodes:
             stack.callback(pair.power, node, False)
             node.start()
@@ -286,4 +303,10 @@ def start_pair(logs: Path, packages: Sequence[str] = ()) -> Iterator[Pair]:
         for node in pair.nodes:
             node.wait_boot()
             node.wait()
-        yield pair
+        try:
+            pair.create_cluster()
+            yield pair
+        except AssertionError:
+            for node in filter(Node.is_on, pair.nodes):
+                print(f"{node.name}:", node.exec(f"dmesg >/host/{node.name}.kernel; cat /proc/drbd; muster status")[1])
+            raise
