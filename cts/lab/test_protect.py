@@ -43,6 +43,7 @@ FILES = {
     "etc/systemd/system/report.service": "[Service]\nType=oneshot\nExecStart=/bin/sleep 100000\n",
     "etc/systemd/system/report.timer": "[Timer]\nOnActiveSec=1d\n",
     "etc/systemd/system/store.service": SLEEPS,
+    "etc/systemd/system/orders.service": SLEEPS + "StateDirectory=orders\n",
     "etc/systemd/system/spare.service": SLEEPS,
 }
 
@@ -215,6 +216,23 @@ class Protect(unittest.TestCase):
         self.assertEqual(self.both(process), [pid, "0"])
         self.one.run("muster unprotect report --yes --wait")
         self.two.wait(f"systemctl start --no-block report; {process} | grep -vx 0", "the job is released")
+
+    def test_5_an_invalid_configuration_is_named(self):
+        self.two.run("echo 'nonsense;' >/etc/nginx/conf.d/bad.conf")
+        self.addCleanup(self.two.run, "rm /etc/nginx/conf.d/bad.conf")
+        self.both("cp /lib/systemd/system/nginx.service /etc/systemd/system/proxy.service")
+        output = self.one.run(f"{PROTECT} proxy --dry-run 2>&1")
+        self.assertRegex(output, '"node2" will not count.*rejects the configuration')
+        self.assertNotIn('"node1" will not count', output)
+
+    def test_5_local_data_counts_until_it_is_accepted(self):
+        self.one.run("systemctl start orders; mkdir -p /var/lib/orders; echo 1 >/var/lib/orders/first")
+        self.assertIn("local data in /var/lib/orders", self.one.run(f"{PROTECT} orders 2>&1"))
+        self.addCleanup(self.one.run, "muster unprotect orders --yes --wait")
+        self.assertIn("orders-service (data)", self.one.run("! muster status"))
+        self.one.run("muster resource meta orders set drill-accept /var/lib/orders")
+        self.one.wait("muster status | grep '[1-9] passed'", "the cluster has compared the nodes again")
+        self.assertNotIn("orders-service (data)", self.one.run("muster status", check=False))
 
     def test_6_the_user_chooses_the_data(self):
         self.one.run("muster --force configure property fencing-enabled=false")

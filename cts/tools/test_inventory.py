@@ -100,6 +100,37 @@ class Inventory(unittest.TestCase):
         self.assertFalse(found[f"file {root}"]["empty"])
         self.assertTrue(found[f"file {root}"]["group"] and found["user nobody"]["groups"])
 
+    def test_local_data(self):
+        for name in "www/page", "www/error.log", "www/uploads/a", "spool/a", "logs/a", "db/table":
+            self.write(name, "x")
+        config = self.write("app.conf", f"root {self.top}/www;\nproxy_cache_path {self.top}/spool;\n"
+                                        f"pid {self.top}/app.pid;\n")
+        prepare = f"cd {self.top}; echo $$ >app.pid; exec 4>>db/table 5>>spool/a 6>>logs/a 7<www/page"
+        task = {"active": True, "protected": True, "provided": [f"{self.top}/www/uploads"]}
+        found = self.take(prepare=prepare, task=task, config=config)
+        self.assertEqual({one["name"]: (one["use"], one["files"]) for one in found.values() if "use" in one},
+                         {f"{self.top}/www": (1, 1), f"{self.top}/db": (3, 1)})
+
+    def test_network_file_system(self):
+        root = os.path.dirname(self.write("www/page", "x"))
+        table = self.write("mounts", f"server:/www {root} nfs4 rw 0 0\n")
+        wanted = self.take(prepare=f"mount --bind {table} /proc/$$/mounts",
+                           task={"active": True, "protected": True}, root=root)
+        self.assertNotIn(f"data {root}", wanted)
+        self.assertNotIn("fault", wanted[f"share {root}"])
+        self.assertIn("fault", self.take(task={"wanted": wanted})[f"share {root}"])
+
+    def test_certificates(self):
+        subprocess.run("for name in a b; do openssl req -x509 -newkey ed25519 -nodes -subj /CN=shop"
+                       " -keyout $name.key -out $name.crt; done; openssl x509 -in a.crt -key a.key -days 0"
+                       " -out old.crt", shell=True, check=True, cwd=self.top, capture_output=True)
+        names = "a.crt", "b.crt", "old.crt"
+        found = self.take(config=self.write("app.conf", "ssl_certificate_key a.key;\n" + "".join(
+            f"ssl_certificate {name};\n" for name in names)))
+        results = [found[f"certificate {self.top}/{name}"] for name in names]
+        self.assertEqual([(one["keyed"], one.get("fault")) for one in results],
+                         [(True, None), (False, None), (True, "has expired")])
+
     def test_floating_address(self):
         link = "ip link add v0 type veth peer name v1; ip address add 192.0.2.1/24 dev v0"
         found = self.take("IPaddr2", link, ip="192.0.2.9")

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "cts/unit/balance_world.h"
+#include "drill/collect.h"
 #include "drill/evaluate.h"
 #include "drill/json.h"
 #include "drill/results.h"
@@ -18,6 +19,9 @@
 #define SHARED \
     APP "primitive fs ocf:heartbeat:Filesystem params " \
         "directory=/srv/a/\ngroup g fs app\n"
+#define VOLUME \
+    APP "primitive v ocf:muster:volume params device=/dev/x directories=\"/a /b\"\ngroup g v app\n"
+#define STATELESS "primitive app ocf:heartbeat:Dummy meta stateless=true\n"
 #define FOUND "'exists': true"
 #define INVALID FOUND ", 'need': 4, 'fault': 'exit status 5', 'detail': "
 #define ADDRESS "primitive ip ocf:heartbeat:IPaddr2 params ip=192.0.2.10\ngroup g ip app\n"
@@ -54,6 +58,17 @@ parse(const char *quoted)
 static const struct {
     const char *configuration, *check, *name, *own, *active, *result;
 } cases[] = {
+    {VOLUME, "file", "/b/x", "'need': 4", FOUND, "partly tested"},
+    {APP, "data", "/d", FOUND, FOUND ", 'use': 3", "failed"},
+    {APP, "data", "/d", FOUND, FOUND ", 'use': 2", "passed"},
+    {APP, "data", "/d", FOUND, FOUND ", 'use': 2, 'partial': true", "failed"},
+    {APP, "data", "/d", "'digest': 'a'", FOUND ", 'use': 2, 'digest': 'b'", "failed"},
+    {APP, "data", "/d", "'digest': 'a'", FOUND ", 'use': 1, 'digest': 'b'", "warning"},
+    {STATELESS, "data", "/d", "'digest': 'a'", FOUND ", 'use': 3, 'digest': 'b'", "warning"},
+    {STATELESS, "data", "/d", "'names': 'a'", FOUND ", 'names': 'b', 'files': 1", "failed"},
+    {APP, "certificate", "/c", FOUND, FOUND ", 'keyed': true", "failed"},
+    {APP, "certificate", "/c", FOUND ", 'fault': 'old'", FOUND, "failed"},
+    {APP, "certificate", "/c", FOUND ", 'fault': 'old'", FOUND ", 'fault': 'old'", "warning"},
     {SHARED, "file", "/srv/a/x", "'need': 3", FOUND, "partly tested"},
     {SHARED, "file", "/srv/ab", "'need': 3", FOUND, "failed"},
     {SHARED, "file", "/etc/x", "'need': 3", FOUND ", 'real': '/srv/a/x'", "partly tested"},
@@ -225,6 +240,38 @@ START_TEST(what_was_not_tested_is_not_cleared)
 }
 END_TEST
 
+START_TEST(a_comparison_publishes_only_changes)
+{
+    static const struct {
+        const char *key, *result;
+        bool is_news;
+    } steps[] = {{"old", "failed", false},
+                 {"old", "passed", true},
+                 {"old", "not tested", false},
+                 {"new", "warning", true},
+                 {"new", "passed", false}};
+    json_auto_t *table = parse("{'old': {'result': 'failed'}}");
+
+    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+        json_auto_t *rows = json_pack("{s:{s:s}}", steps[i].key, "result", steps[i].result);
+
+        ck_assert_msg(mu_drill_results_has_news(rows, table) == steps[i].is_news, "step %zu", i);
+    }
+}
+END_TEST
+
+START_TEST(a_comparison_is_frequent_only_after_a_change)
+{
+    json_auto_t *summary = parse("{'findings': [{}]}");
+
+    ck_assert_int_eq(mu_drill_collect_choose_pause_ms(NULL, 100, -1), 5000);
+    ck_assert_int_eq(mu_drill_collect_choose_pause_ms(NULL, 100, 0), 60000);
+    ck_assert_int_eq(mu_drill_collect_choose_pause_ms(summary, 100, 0), 5000);
+    ck_assert_int_eq(mu_drill_collect_choose_pause_ms(summary, 100, 3600000), 60000);
+    ck_assert_int_eq(mu_drill_collect_choose_pause_ms(summary, 90000, 0), 300000);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -242,6 +289,8 @@ main(void)
     tcase_add_test(tcase, the_verdict_names_the_failure_that_causes_the_loss);
     tcase_add_test(tcase, what_was_not_tested_is_not_cleared);
     tcase_add_loop_test(tcase, no_node_is_tried_after_a_fatal_failure, 0, 2);
+    tcase_add_test(tcase, a_comparison_publishes_only_changes);
+    tcase_add_test(tcase, a_comparison_is_frequent_only_after_a_change);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

@@ -5,13 +5,16 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "model/names.h"
+#include "model/secret.h"
 
 enum {
     SUBJECTS_COUNT_MAX = 300,
+    DETAIL_LENGTH_MAX = 1000,
     FILE_SIZE_MAX = 1 << 20,
     OUTPUT_SIZE_MAX = 256 << 10,
 };
@@ -149,6 +152,45 @@ mu_inventory_run_program(struct mu_inventory *inventory, struct mu_spawn spawn, 
     return status;
 }
 
+void
+mu_inventory_set_detail(struct mu_inventory *inventory, json_t *subject, const char *output)
+{
+    const char *detail = mu_secret_mask(inventory->arena, output, MU_SECRET_URL_TOKENS);
+
+    if (strlen(detail) > DETAIL_LENGTH_MAX) {
+        detail += strlen(detail) - DETAIL_LENGTH_MAX;
+    }
+    mu_drill_set_text(subject, "detail", mu_text_clean(inventory->arena, detail, MU_TEXT_LINES));
+}
+
+const char *
+mu_inventory_resolve_path(struct mu_inventory *inventory, const char *path)
+{
+    char *real = realpath(path, NULL);
+    const char *copy = real ? mu_arena_strdup(inventory->arena, real) : NULL;
+
+    free(real);
+    return copy;
+}
+
+bool
+mu_inventory_is_provided(struct mu_inventory *inventory, const char *path)
+{
+    const json_t *provided = json_object_get(inventory->task, "provided");
+    const char *real =
+        json_array_size(provided) > 0 ? mu_inventory_resolve_path(inventory, path) : NULL;
+
+    for (size_t i = 0; i < json_array_size(provided); i++) {
+        const char *directory = json_string_value(json_array_get(provided, i));
+
+        if (directory && (mu_drill_is_within(path, directory) ||
+                          (real && mu_drill_is_within(real, directory)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Examines what the active node has found. */
 static void
 requested_subjects_add(struct mu_inventory *inventory)
@@ -166,6 +208,12 @@ requested_subjects_add(struct mu_inventory *inventory)
                                         mu_field_is_true(wanted, "compared"));
         } else if (mu_text_equal(check, "program")) {
             mu_inventory_add_program(inventory, name, MU_DRILL_NEED_FOREIGN);
+        } else if (mu_text_equal(check, "data")) {
+            mu_inventory_add_data(inventory, name, MU_DRILL_USE_READ);
+        } else if (mu_text_equal(check, "share")) {
+            (void)mu_inventory_add_share(inventory, name, true);
+        } else if (mu_text_equal(check, "certificate")) {
+            *mu_vec_add(inventory->arena, &inventory->certificates) = name;
         } else if (mu_text_equal(check, "port")) {
             mu_inventory_add_port(inventory, name);
         } else if (mu_text_equal(check, "locale")) {
@@ -214,6 +262,10 @@ inventory_collect(struct mu_inventory *inventory)
         mu_inventory_add_processes(inventory);
     }
     requested_subjects_add(inventory);
+    mu_inventory_add_recorded_data(inventory);
+    mu_inventory_add_certificates(inventory);
+    mu_inventory_add_syntax_test(inventory);
+    json_decref(inventory->unit);
     return json_pack("{s:o}", "inventory", inventory->subjects);
 }
 

@@ -12,6 +12,7 @@
 
 #include <sys/types.h>
 
+#include "base/digest.h"
 #include "base/text.h"
 #include "drill/evaluate.h"
 #include "drill/json.h"
@@ -24,6 +25,12 @@ struct mu_inventory_pending {
     const char *base; /* The directory of relative includes, or null: that of the file. */
 };
 
+/* A resolved path that might have data. */
+struct mu_inventory_place {
+    const char *path;
+    enum mu_drill_use use;
+};
+
 struct mu_inventory {
     struct mu_arena *arena;
     json_t *task;
@@ -31,7 +38,11 @@ struct mu_inventory {
     const char *origin; /* The file whose references are being added, or null. */
     const char *base;   /* Its directory of relative includes. */
     MU_VEC(struct mu_inventory_pending) pending;
-    MU_VEC(pid_t) pids;    /* Processes of the resource. */
+    MU_VEC(struct mu_inventory_place) places;
+    MU_VEC(const char *) certificates; /* The paths that are still to be examined. */
+    MU_VEC(struct mu_digest) keys;     /* Identifies each private key that was found. */
+    json_t *unit;                      /* The properties of the resource's unit, or null. */
+    MU_VEC(pid_t) pids;                /* Processes of the resource. */
     json_t *runtime;       /* By directory in /run: whether the start might create it. */
     const char *hosts;     /* The names in /etc/hosts; null: not read yet. */
     bool has_dynamic_user; /* systemd creates the user when the unit starts. */
@@ -56,9 +67,51 @@ char *mu_inventory_read_kernel_file(struct mu_inventory *inventory, const char *
 /* Runs a program, and returns as mu_spawn_capture(). '*ret_output' is never null. */
 int mu_inventory_run_program(struct mu_inventory *inventory, struct mu_spawn spawn,
                              char **ret_output);
+/* Stores the end of a program's output, without secrets. */
+void mu_inventory_set_detail(struct mu_inventory *inventory, json_t *subject, const char *output);
+/* Returns the canonical path, or null if it does not exist. */
+const char *mu_inventory_resolve_path(struct mu_inventory *inventory, const char *path);
+/* Returns whether 'path' is in a directory that moves with the resource. */
+bool mu_inventory_is_provided(struct mu_inventory *inventory, const char *path);
+
+/* inventory_data.c */
+
+/* On the active node of a protected service, these three note where it might keep data. */
+void mu_inventory_record_data(struct mu_inventory *inventory, const char *path,
+                              enum mu_drill_use use);
+/* 'link' is in /proc/PID/fd, and leads to 'path'. */
+void mu_inventory_record_open_file(struct mu_inventory *inventory, const char *link,
+                                   const char *path);
+void mu_inventory_record_unit_data(struct mu_inventory *inventory, const char *unit,
+                                   const json_t *properties);
+/* Adds each of those places as local data or as a network file system. */
+void mu_inventory_add_recorded_data(struct mu_inventory *inventory);
+void mu_inventory_add_data(struct mu_inventory *inventory, const char *path, enum mu_drill_use use);
+/* Adds the network file system of 'path'. Returns false if the path is local, which is a fault with
+ * 'is_wanted'. */
+bool mu_inventory_add_share(struct mu_inventory *inventory, const char *path, bool is_wanted);
+
+/* inventory_tls.c */
+
+/* Notes the certificate and the private key in 'text', the content of 'path'. */
+void mu_inventory_record_pem(struct mu_inventory *inventory, const char *path, char *text);
+/* Requires that all files have been added, because any of them can have the key. */
+void mu_inventory_add_certificates(struct mu_inventory *inventory);
+
+/* inventory_syntax.c */
+
+/* Must be the last step, because the process sees only read-only file systems afterwards. */
+void mu_inventory_add_syntax_test(struct mu_inventory *inventory);
 
 /* inventory_file.c */
 
+/* 'pattern' is an extended shell pattern, in which a wildcard also matches slashes. */
+bool mu_inventory_matches(const char *path, const char *pattern);
+void mu_inventory_set_digest(json_t *subject, const char *field, struct mu_digest digest);
+/* Extends 'digest' by 'data', apart from the name of this node. */
+struct mu_digest mu_inventory_hash_without_node(const struct mu_inventory *inventory,
+                                                struct mu_digest digest, const char *data,
+                                                size_t size);
 /* Adds a path as what it appears to be; for a log file, that is its directory. */
 void mu_inventory_add_path(struct mu_inventory *inventory, const char *path,
                            enum mu_drill_need need);

@@ -11,11 +11,8 @@
 #include "doc/doc.h"
 #include "model/ip_params.h"
 #include "model/names.h"
-#include "model/secret.h"
 #include "sys/agent.h"
 #include "sys/agent_secret.h"
-
-enum { DETAIL_LENGTH_MAX = 1000 };
 
 static const struct mu_pair *
 pairs_read(struct mu_arena *arena, json_t *object, uint32_t *ret_count)
@@ -134,7 +131,6 @@ validation_run(struct mu_inventory *inventory, const struct mu_agent_context *co
     struct mu_arena *arena = inventory->arena;
     json_t *subject =
         mu_inventory_add_subject(inventory, "validate-all", "", MU_DRILL_NEED_REQUIRED);
-    const char *detail;
     char *output;
     int status = mu_inventory_run_program(
         inventory,
@@ -160,11 +156,7 @@ validation_run(struct mu_inventory *inventory, const struct mu_agent_context *co
                      json_boolean(rc == MU_RC_NOT_CONFIGURED &&
                                   !mu_text_equal(context->request->type, "nginx")));
         mu_agent_secret_hide(context, output);
-        detail = mu_secret_mask(arena, output, MU_SECRET_URL_TOKENS);
-        if (strlen(detail) > DETAIL_LENGTH_MAX) {
-            detail += strlen(detail) - DETAIL_LENGTH_MAX;
-        }
-        mu_drill_set_text(subject, "detail", mu_text_clean(arena, detail, MU_TEXT_LINES));
+        mu_inventory_set_detail(inventory, subject, output);
     }
 }
 
@@ -197,6 +189,10 @@ ocf_add(struct mu_inventory *inventory, const struct mu_agent_context *context,
 
     if (mu_text_equal(request->type, "Filesystem")) {
         mu_inventory_add_mount(inventory, params);
+    } else if (mu_drill_is_volume(request->provider, request->type)) {
+        /* The directories exist only where the volume is active. */
+        mu_inventory_add_paths(inventory, mu_drill_get_text(params, "device"),
+                               MU_DRILL_NEED_REQUIRED);
     } else {
         for (uint32_t i = 0; i < request->params_count; i++) {
             parameter_add(inventory, request->params[i].name, request->params[i].value,

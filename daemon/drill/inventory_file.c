@@ -27,21 +27,21 @@ static const char transient[] = "@(/|/@(run|var/run|var/lock|proc|sys|dev)?(/*)|
 /* A service creates these itself. */
 static const char written[] = "@(*[./_]@(log|pid|lock|sock|socket|state|out|err)|/var/log/*.*)";
 static const char configuration[] =
-    "@(/etc/*|/usr/local/etc/*|*.@(conf|cfg|cnf|cf|ini|xml|yaml|yml|toml|properties|pem|crt|key))";
+    "@(/etc/*|/usr/local/etc/*|*.@(conf|cfg|cnf|cf|ini|xml|yaml|yml|toml|properties|pem|crt|cer|key))";
 static const char per_host[] =
     "@(/etc/@(passwd|shadow|group|hosts|hostname|machine-id|fstab|mtab|resolv.conf|krb5.keytab|ssh/"
     "ssh_host_*|iscsi/initiatorname.iscsi)|*snakeoil*)";
 /* Their content refers to no file that a start needs. */
 static const char opaque[] = "*@(.pem|.crt|.key|/systemd/*|/init.d/*)";
 
-static bool
-matches_pattern(const char *path, const char *pattern)
+bool
+mu_inventory_matches(const char *path, const char *pattern)
 {
     return fnmatch(pattern, path, FNM_EXTMATCH) == 0;
 }
 
-static void
-digest_set(json_t *subject, const char *field, struct mu_digest digest)
+void
+mu_inventory_set_digest(json_t *subject, const char *field, struct mu_digest digest)
 {
     char text[MU_DIGEST_TEXT_SIZE];
 
@@ -65,7 +65,7 @@ bytes_hash(json_t *subject, const char *path, const struct stat *status)
         digest = mu_digest_join(digest, mu_digest_of(chunk, size));
     }
     (void)fclose(file);
-    digest_set(subject, "digest", digest);
+    mu_inventory_set_digest(subject, "digest", digest);
 }
 
 /* Returns the next line that is neither empty nor a comment, without its indentation. */
@@ -81,22 +81,32 @@ line_next(char **text)
     return NULL;
 }
 
+struct mu_digest
+mu_inventory_hash_without_node(const struct mu_inventory *inventory, struct mu_digest digest,
+                               const char *data, size_t size)
+{
+    const char *node = mu_drill_get_text(inventory->task, "node");
+    const char *end = data + size;
+
+    for (const char *name; *node && (name = memmem(data, (size_t)(end - data), node, strlen(node)));
+         data = name + strlen(node)) {
+        digest = mu_digest_join(digest, mu_digest_of(data, (size_t)(name - data)));
+    }
+    return mu_digest_join(digest, mu_digest_of(data, (size_t)(end - data)));
+}
+
 static void
 lines_hash(const struct mu_inventory *inventory, json_t *subject, char *text)
 {
-    const char *node = mu_drill_get_text(inventory->task, "node");
     struct mu_digest digest = {0};
     struct mu_digest neutral = {0};
 
     for (const char *line; (line = line_next(&text));) {
         digest = mu_digest_join(digest, mu_digest_of(line, strlen(line)));
-        for (const char *name; *node && (name = strstr(line, node)); line = name + strlen(node)) {
-            neutral = mu_digest_join(neutral, mu_digest_of(line, (size_t)(name - line)));
-        }
-        neutral = mu_digest_join(neutral, mu_digest_of(line, strlen(line)));
+        neutral = mu_inventory_hash_without_node(inventory, neutral, line, strlen(line));
     }
-    digest_set(subject, "digest", digest);
-    digest_set(subject, "neutral", neutral);
+    mu_inventory_set_digest(subject, "digest", digest);
+    mu_inventory_set_digest(subject, "neutral", neutral);
 }
 
 /* Records what every kind of path has. Returns whether it exists. */
@@ -178,15 +188,17 @@ mu_inventory_add_file(struct mu_inventory *inventory, const char *path, enum mu_
         if (is_configuration) {
             subject_enqueue(inventory, subject);
         }
-    } else if (S_ISREG(status.st_mode) && is_configuration && !matches_pattern(path, per_host) &&
-               !matches_pattern(mu_drill_get_text(subject, "real"), "/@(proc|sys)/*")) {
+    } else if (S_ISREG(status.st_mode) && is_configuration &&
+               !mu_inventory_matches(path, per_host) &&
+               !mu_inventory_matches(mu_drill_get_text(subject, "real"), "/@(proc|sys)/*")) {
         text = mu_inventory_read_file(inventory, path, &size);
         if (!text || strlen(text) != size) {
             bytes_hash(subject, path, &status);
             return subject;
         }
+        mu_inventory_record_pem(inventory, path, text);
         lines_hash(inventory, subject, text);
-        if (!matches_pattern(path, opaque)) {
+        if (!mu_inventory_matches(path, opaque)) {
             subject_enqueue(inventory, subject);
         }
     } else if (S_ISREG(status.st_mode)) {
@@ -221,9 +233,9 @@ interpreter_examine(struct mu_inventory *inventory, json_t *subject, char *line)
 {
     char *rest = NULL;
     const char *name = strtok_r(line, " \t", &rest);
-    bool is_searched = name && matches_pattern(name, "*/env");
+    bool is_searched = name && mu_inventory_matches(name, "*/env");
 
-    while (is_searched && name && matches_pattern(name, "@(*/env|-*|*=*)")) {
+    while (is_searched && name && mu_inventory_matches(name, "@(*/env|-*|*=*)")) {
         name = strtok_r(NULL, " \t", &rest);
     }
     if (name && access(program_locate(inventory, name), X_OK) < 0) {
@@ -257,7 +269,7 @@ program_dependencies_examine(struct mu_inventory *inventory, json_t *subject, co
                                  "an unprivileged user cannot run ldd on it");
     }
     for (const char *line; (line = line_next(&text));) {
-        if (strstr(line, "=> not found") || matches_pattern(line, "*: version * not found*")) {
+        if (strstr(line, "=> not found") || mu_inventory_matches(line, "*: version * not found*")) {
             mu_drill_set_text(subject, "fault", "a shared library is not installed");
             mu_drill_set_text(subject, "detail", line);
             mu_field_set(subject, "tolerable", json_true());
@@ -308,9 +320,10 @@ glob_matches_add(struct mu_inventory *inventory, const char *pattern)
     for (size_t i = 0; i < found.gl_pathc; i++) {
         const char *path = found.gl_pathv[i];
 
-        if (matches_pattern(path, "*.pid")) {
+        if (mu_inventory_matches(path, "*.pid")) {
             pid_file_read(inventory, path);
-        } else if (!matches_pattern(path, transient) && matches_pattern(path, configuration)) {
+        } else if (!mu_inventory_matches(path, transient) &&
+                   mu_inventory_matches(path, configuration)) {
             mu_field_set(mu_inventory_add_file(inventory, path, MU_DRILL_NEED_NAMED, true),
                          "matched", json_true());
         }
@@ -328,46 +341,47 @@ mu_inventory_add_path(struct mu_inventory *inventory, const char *path, enum mu_
     if (mu_inventory_skip_automount(inventory, "file", path)) {
         return;
     }
-    if (matches_pattern(path, "*.pid")) {
+    if (mu_inventory_matches(path, "*.pid")) {
         pid_file_read(inventory, path);
     }
     /* Other files, such as DRBD's, also name the devices of other nodes. */
-    if (matches_pattern(path, "/dev/!(shm*|null|log|std*|fd/*|pts/*)") &&
-        (!inventory->origin || matches_pattern(inventory->origin, "*.xml"))) {
+    if (mu_inventory_matches(path, "/dev/!(shm*|null|log|std*|fd/*|pts/*)") &&
+        (!inventory->origin || mu_inventory_matches(inventory->origin, "*.xml"))) {
         mu_inventory_add_device(inventory, path, need);
     }
-    if (matches_pattern(path, transient)) {
+    if (mu_inventory_matches(path, transient)) {
         mu_inventory_record_run_dirs(inventory, path);
-        if (inventory->origin && !is_wanted && matches_pattern(path, "?(/var)/run/+([!./])") &&
+        if (inventory->origin && !is_wanted && mu_inventory_matches(path, "?(/var)/run/+([!./])") &&
             stat(path, &status) < 0) {
             mu_inventory_add_skipped(inventory, "file", path,
                                      "not found, but the start might create it");
         }
         return;
     }
-    if (matches_pattern(path, written)) {
+    if (mu_inventory_matches(path, written)) {
         const char *parent = dirname(mu_arena_strdup(inventory->arena, path));
 
         mu_field_set(mu_inventory_add_file(inventory, parent, need, false), "logs",
-                     json_boolean(matches_pattern(path, "*log")));
+                     json_boolean(mu_inventory_matches(path, "*log")));
     } else if (strchr(path, '*')) {
         glob_matches_add(inventory, path);
-    } else if (matches_pattern(path, "*@(bin|/libexec)/?*")) {
+    } else if (mu_inventory_matches(path, "*@(bin|/libexec)/?*")) {
         mu_inventory_add_program(inventory, path, need);
     } else if (stat(path, &status) == 0) {
         (void)mu_inventory_add_file(inventory, path, need,
                                     S_ISDIR(status.st_mode)
                                         ? !inventory->origin && strchr(path + 1, '/')
-                                        : matches_pattern(path, configuration));
+                                        : mu_inventory_matches(path, configuration));
     } else if (!inventory->origin || is_wanted) {
         /* Any other text with a slash is no path, and must not leave the node. A service might
          * create a data file itself. */
-        (void)mu_inventory_add_file(inventory, path,
-                                    matches_pattern(path, configuration) ||
-                                            matches_pattern(path, "*.@(so|jar|py|sh|img|qcow2|iso)")
-                                        ? need
-                                        : MU_DRILL_NEED_POSSIBLE,
-                                    false);
+        (void)mu_inventory_add_file(
+            inventory, path,
+            mu_inventory_matches(path, configuration) ||
+                    mu_inventory_matches(path, "*.@(so|jar|py|sh|img|qcow2|iso)")
+                ? need
+                : MU_DRILL_NEED_POSSIBLE,
+            false);
     }
 }
 
@@ -400,6 +414,23 @@ path_list_add(struct mu_inventory *inventory, const char *list, enum mu_drill_ne
     mu_inventory_add_path(inventory, list, need);
 }
 
+/* Handles what the setting 'keyword' implies about the absolute 'path'. */
+static void
+setting_examine(struct mu_inventory *inventory, const char *keyword, const char *path)
+{
+    if (fnmatch("?(*[._-]|error|custom|transfer)@(cache|temp|tmp|log)?(s|dir|file|root|[._-]*)",
+                keyword, FNM_EXTMATCH | FNM_CASEFOLD) == 0) {
+        mu_inventory_record_data(inventory, path, MU_DRILL_USE_SCRATCH);
+    } else if (mu_text_equal(keyword, "crt") && !inventory->needs_automount) {
+        /* HAProxy loads all certificates of a directory, and the key beside a certificate. */
+        glob_matches_add(inventory, mu_text_make(inventory->arena, "%s{%s*,.ke[y]}", path,
+                                                 mu_inventory_matches(path, "*/") ? "" : "/"));
+    } else if (!mu_inventory_matches(path, configuration) && !mu_inventory_matches(path, written) &&
+               !mu_inventory_matches(path, "*@(bin|/libexec)?(/*)")) {
+        mu_inventory_record_data(inventory, path, MU_DRILL_USE_READ);
+    }
+}
+
 void
 mu_inventory_add_paths(struct mu_inventory *inventory, const char *text, enum mu_drill_need need)
 {
@@ -412,20 +443,23 @@ mu_inventory_add_paths(struct mu_inventory *inventory, const char *text, enum mu
         if (!*word) {
             continue;
         }
-        if (is_include && inventory->base) {
+        if ((is_include || mu_inventory_matches(keyword, "ssl_certificate?(_key)")) &&
+            inventory->base) {
             word = mu_text_make(inventory->arena, "%s%s%s%s", *word == '/' ? "" : inventory->base,
                                 *word == '/' ? "" : "/", word,
-                                matches_pattern(keyword, "*dir") ? "/*.c*nf" : "");
+                                mu_inventory_matches(keyword, "*dir") ? "/*.c*nf" : "");
         }
         if (*word == '/' && !mu_text_equal(keyword, "location")) {
-            path_list_add(
-                inventory, word,
-                matches_pattern(keyword, "*@(Optional|if_exists)") ? MU_DRILL_NEED_POSSIBLE : need);
+            path_list_add(inventory, word,
+                          mu_inventory_matches(keyword, "*@(Optional|if_exists)")
+                              ? MU_DRILL_NEED_POSSIBLE
+                              : need);
+            setting_examine(inventory, keyword, word);
         }
         if (mu_names_is_among(keyword, "root DocumentRoot")) {
             document_root_examine(inventory, word);
         }
-        if (strncmp(keyword, "lc_", strlen("lc_")) == 0 && matches_pattern(word, "??_??.*")) {
+        if (strncmp(keyword, "lc_", strlen("lc_")) == 0 && mu_inventory_matches(word, "??_??.*")) {
             mu_inventory_add_locale(inventory, word, need);
         }
         mu_inventory_add_if_in_hosts(inventory, word);

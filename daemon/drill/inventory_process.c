@@ -168,6 +168,9 @@ process_add(struct mu_inventory *inventory, pid_t pid, const json_t *sockets)
     for (size_t i = 0; i < found.gl_pathc; i++) {
         const char *name = mu_drill_get_text(sockets, link_read(found.gl_pathv[i], target));
 
+        if (mu_field_is_true(inventory->task, "protected")) {
+            mu_inventory_record_open_file(inventory, found.gl_pathv[i], target);
+        }
         if (fnmatch("??p/[1-9]*", name, 0) == 0 && !strstr(name, "/127.")) {
             mu_inventory_add_nonlocal_bind(inventory, false);
         }
@@ -225,7 +228,7 @@ mu_inventory_add_processes(struct mu_inventory *inventory)
         !mu_ip_params_is_address_type(mu_drill_get_text(inventory->task, "type")) &&
         !mu_names_is_among(mu_drill_get_text(inventory->task, "type"),
                            "Dummy Stateful Filesystem IPsrcaddr Route LVM "
-                           "LVM-activate drbd exportfs symlink portblock ping diskfree")) {
+                           "LVM-activate drbd exportfs symlink portblock ping diskfree volume")) {
         mu_inventory_add_skipped(inventory, "port", "",
                                  "no PID file identifies the active process");
     }

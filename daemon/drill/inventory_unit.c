@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "daemon/drill/inventory.h"
 #include "model/names.h"
@@ -210,6 +211,23 @@ property_add(struct mu_inventory *inventory, const json_t *properties, const cha
     }
 }
 
+/* Neither the command nor the program's name leads to the configuration of these units. */
+static void
+default_configuration_add(struct mu_inventory *inventory, const char *unit)
+{
+    static const char *const known[][2] = {{"apache2.service", "/etc/apache2/apache2.conf"},
+                                           {"@(mariadb|mysql).service", "/etc/mysql/my.cnf"},
+                                           {"named.service", "/etc/bind/named.conf"},
+                                           {"postfix@-.service", "/etc/postfix/main.cf"},
+                                           {"smbd.service", "/etc/samba/smb.conf"}};
+
+    for (size_t i = 0; i < MU_COUNT(known); i++) {
+        if (mu_inventory_matches(unit, known[i][0])) {
+            mu_inventory_add_path(inventory, known[i][1], MU_DRILL_NEED_POSSIBLE);
+        }
+    }
+}
+
 void
 mu_inventory_add_unit(struct mu_inventory *inventory)
 {
@@ -232,7 +250,10 @@ mu_inventory_add_unit(struct mu_inventory *inventory)
         return;
     }
     inventory->has_dynamic_user = mu_drill_field_equals(properties, "DynamicUser", "yes");
+    inventory->unit = json_incref(properties);
     directories_add(inventory, properties);
+    default_configuration_add(inventory, unit);
+    mu_inventory_record_unit_data(inventory, unit, properties);
     json_object_foreach(properties, property, values)
     {
         char *rest = mu_arena_strdup(inventory->arena, json_string_value(values));

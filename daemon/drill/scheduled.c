@@ -103,7 +103,8 @@ on_pause(void *user, int ms)
 }
 
 void
-mu_drill_scheduled_run(const struct mu_core *core, struct mu_arena *arena, struct mu_errbuf *err)
+mu_drill_scheduled_run(const struct mu_core *core, const json_t *known, struct mu_arena *arena,
+                       struct mu_errbuf *err)
 {
     const size_t size_max = (size_t)1 << 31;
     struct session session = {.scratch = mu_arena_new_child(arena, size_max),
@@ -113,6 +114,8 @@ mu_drill_scheduled_run(const struct mu_core *core, struct mu_arena *arena, struc
         .io = {on_node_query, on_state_fetch, on_pause, &session},
         .scope = mu_drill_scope_make(arena, mu_core_make_snapshot(core, arena, mu_clock_wall_ms())),
         .id = mu_text_make(arena, "0-%lld", (long long)mu_clock_monotonic_us()),
+        .is_comparison = known != NULL,
+        .known = known,
         .report = json_pack("{s:[], s:[]}", "tests", "without_standby")};
 
     mu_state_init(&session.state, mu_arena_new_child(arena, size_max),

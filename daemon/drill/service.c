@@ -23,7 +23,8 @@
 enum {
     FORMAT = 1,
     TICK_MS = 500,
-    SCHEDULE_TICK_MS = 10000,
+    SCHEDULE_TICK_MS = 5000,
+    LOGGED_FAILURES_COUNT = 3, /* A single comparison can fail because a node leaves. */
 };
 
 static const size_t ARENA_SIZE_MAX = MU_SIZE_GIB(4);
@@ -44,7 +45,16 @@ struct mu_drills {
     bool is_unsaved;
     struct mu_background scheduled;
     struct mu_errbuf failure;   /* The answer of 'scheduled'. */
-    struct mu_instant launched; /* When it was last started; 0: never. */
+    struct mu_instant launched; /* When a full drill was last started; 0: never. */
+    bool is_comparing;          /* 'scheduled' runs a comparison. */
+    struct {
+        struct mu_instant started;
+        struct mu_instant ended;
+        struct mu_instant changed; /* When the summary last changed. */
+        struct mu_digest config;   /* The configuration at its start. */
+        uint64_t activity;         /* Of the services and the members at its start. */
+        uint64_t failures_count;   /* In a row. */
+    } comparison;
 };
 
 static void
@@ -121,6 +131,7 @@ summary_update(struct mu_drills *drills, const struct mu_state *state, bool is_c
     mu_arena_done(&arena);
     if (old != drills->summary && !json_equal(old, drills->summary)) {
         drills->version++;
+        drills->comparison.changed = mu_clock_now();
         drills->config.changed(drills->config.user);
     }
     json_decref(old);
@@ -206,21 +217,45 @@ scheduled_drill_run(void *user, struct mu_arena *arena)
 {
     struct mu_drills *drills = user;
 
-    mu_drill_scheduled_run(drills->config.core, arena, &drills->failure);
+    mu_drill_scheduled_run(drills->config.core, drills->is_comparing ? drills->table : NULL, arena,
+                           &drills->failure);
     return true;
 }
 
 static void
 on_scheduled_drill_done(void *user, bool has_answer)
 {
-    const struct mu_drills *drills = user;
+    struct mu_drills *drills = user;
+    const char *cause =
+        has_answer ? drills->failure.text : "the process was killed or has timed out";
 
-    if (has_answer && !drills->failure.text[0]) {
-        mu_log(MU_TRACE_INFO, "scheduled drill finished");
-    } else {
+    if (drills->is_comparing) {
+        drills->comparison.ended = mu_clock_now();
+        drills->comparison.failures_count = *cause ? drills->comparison.failures_count + 1 : 0;
+        if (drills->comparison.failures_count == LOGGED_FAILURES_COUNT) {
+            mu_log(MU_TRACE_WARNING,
+                   "cannot compare the nodes of the protected services: %s; run \"muster drill\"",
+                   cause);
+        }
+    } else if (*cause) {
         mu_log(MU_TRACE_WARNING, "cannot finish the scheduled drill: %s; run \"muster drill\"",
-               has_answer ? drills->failure.text : "the process was killed or has timed out");
+               cause);
+    } else {
+        mu_log(MU_TRACE_INFO, "scheduled drill finished");
     }
+}
+
+static bool
+is_comparison_due(const struct mu_drills *drills, const struct mu_state *state, uint64_t activity)
+{
+    const int64_t now_ms = mu_clock_now().ms;
+    const int64_t ended_ms = drills->comparison.ended.ms;
+    const bool is_current = activity == drills->comparison.activity &&
+                            mu_digest_is_equal(drills->comparison.config, state->config_digest);
+
+    return now_ms - ended_ms >= mu_drill_collect_choose_pause_ms(
+                                    drills->summary, ended_ms - drills->comparison.started.ms,
+                                    is_current ? now_ms - drills->comparison.changed.ms : -1);
 }
 
 /* During a cluster update, the nodes differ on purpose. */
@@ -231,18 +266,34 @@ drill_start_if_due(struct mu_drills *drills, const struct mu_state *state)
     int64_t interval_ms = mu_drill_interval_ms(state->config);
     int64_t rested_ms =
         drills->launched.ms != 0 ? mu_clock_now().ms - drills->launched.ms : INT64_MAX;
+    uint64_t activity;
     int error;
 
-    if (interval_ms == 0 || mu_core_get_coordinator(core) != mu_core_get_node_id(core)) {
+    if (mu_core_get_coordinator(core) != mu_core_get_node_id(core)) {
+        return;
+    }
+    activity = mu_drill_collect_sum_activity(state);
+    if (interval_ms == 0 && activity == 0) {
         return;
     }
     tick_arm_within(drills, SCHEDULE_TICK_MS);
     if (!mu_core_is_quorate(core) || !mu_core_is_idle(core) || mu_procedure_is_in_progress(state) ||
-        drills->scheduled.pid != 0 ||
-        !mu_drill_collect_is_due(drills->summary, interval_ms, rested_ms, mu_clock_wall_ms())) {
+        drills->scheduled.pid != 0) {
         return;
     }
-    drills->launched = mu_clock_now();
+    if (interval_ms > 0 &&
+        mu_drill_collect_is_due(drills->summary, interval_ms, rested_ms, mu_clock_wall_ms())) {
+        drills->is_comparing = false;
+        drills->launched = mu_clock_now();
+    } else if (activity != 0 && is_comparison_due(drills, state, activity + drills->members_sum)) {
+        drills->is_comparing = true;
+        drills->comparison.started = mu_clock_now();
+        drills->comparison.ended = drills->comparison.started;
+        drills->comparison.config = state->config_digest;
+        drills->comparison.activity = activity + drills->members_sum;
+    } else {
+        return;
+    }
     error = mu_background_start(&drills->scheduled);
     if (error) {
         mu_log(MU_TRACE_WARNING, "cannot start the scheduled drill: %s", strerror(-error));

@@ -3,7 +3,7 @@
 #define MU_DAEMON_DRILL_SERVICE_H
 
 /* Drill service: answers the node queries of "muster drill", keeps its results, and runs a
- * drill on the coordinator every drill-interval.
+ * drill on the coordinator every drill-interval. In between, it compares the protected services.
  *
  * The results are no part of the replicated state. Each member keeps them in drill.json in its
  * state directory, {"format": 1, "table"}, and the members merge their tables after one has

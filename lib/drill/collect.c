@@ -6,6 +6,7 @@
 #include "drill/evaluate.h"
 #include "drill/json.h"
 #include "drill/results.h"
+#include "model/params.h"
 #include "sched/replication.h"
 
 enum {
@@ -13,6 +14,9 @@ enum {
     PAUSE_MAX_MS = 1000,
     BATCH_ROWS_COUNT = 200,
     RETEST_MS = 600000, /* After a failure or a change, if the interval is longer. */
+    COMPARISON_MIN_MS = 5000,
+    COMPARISON_MS = 60000,
+    COMPARISON_MAX_MS = 300000,
 };
 
 struct probe {
@@ -25,8 +29,9 @@ struct round {
     struct mu_drill_collector *collector;
     const char *resource;
     const char *id;
-    json_t *wanted; /* The subjects of the active node, or null. */
-    bool has_moved; /* The resource is not where it was at the start of the drill. */
+    json_t *wanted;   /* The subjects of the active node, or null. */
+    json_t *provided; /* The paths that move with the resource. */
+    bool has_moved;   /* The resource is not where it was at the start of the drill. */
 };
 
 /* Starts the test, or polls it. */
@@ -37,10 +42,10 @@ probe_start_or_poll(const struct round *round, struct probe *probe)
     const char **absence = &collector->absences[probe->node];
     json_t *task = probe->reply
                        ? json_pack("{s:s}", "id", round->id)
-                       : json_pack("{s:s, s:s, s:b, s:b, s:O*}", "id", round->id, "resource",
+                       : json_pack("{s:s, s:s, s:b, s:b, s:O*, s:O}", "id", round->id, "resource",
                                    round->resource, "active", probe->site.is_active, "validate",
                                    !mu_drill_is_finding_accepted(&probe->site, "validate-all", ""),
-                                   "wanted", round->wanted);
+                                   "wanted", round->wanted, "provided", round->provided);
     json_t *reply = NULL;
     int code = 0;
 
@@ -150,6 +155,7 @@ resource_test_on_nodes(struct mu_drill_collector *collector, uint32_t resource,
 {
     const struct mu_drill_scope *scope = collector->scope;
     struct round round = {.collector = collector,
+                          .provided = json_array(),
                           .resource = scope->snapshot->config->resources[resource].id};
     struct probe active = {.node = mu_drill_find_reference_node(scope, resource)};
     MU_VEC(struct probe) probes = {0};
@@ -163,6 +169,10 @@ resource_test_on_nodes(struct mu_drill_collector *collector, uint32_t resource,
             *mu_vec_add(&arena, &probes) =
                 (struct probe){i, mu_drill_node_context_make(scope, resource, i, &arena), NULL};
         }
+    }
+    for (size_t i = 0; probes.count > 0 && i < probes.items[0].site.mounts.count; i++) {
+        (void)json_array_append_new(round.provided,
+                                    json_string(probes.items[0].site.mounts.items[i]));
     }
     if (probes.count > 0 && active.node != MU_CONFIG_NONE) {
         active.site = mu_drill_node_context_make(scope, resource, active.node, &arena);
@@ -183,6 +193,7 @@ resource_test_on_nodes(struct mu_drill_collector *collector, uint32_t resource,
     }
     json_decref(active.reply);
     json_decref(round.wanted);
+    json_decref(round.provided);
     mu_arena_done(&arena);
     return code;
 }
@@ -308,6 +319,23 @@ mu_drill_collect_publish(const struct mu_drill_io *io, json_t *rows)
     return code;
 }
 
+static bool
+is_selected(const struct mu_drill_collector *collector, uint32_t resource)
+{
+    const struct mu_drill_scope *scope = collector->scope;
+    const struct mu_params_context context = {.config = scope->snapshot->config,
+                                              .resource = resource};
+
+    if (collector->is_comparison &&
+        (!mu_drill_is_protected(context.config, resource) ||
+         mu_drill_find_reference_node(scope, resource) == MU_CONFIG_NONE ||
+         mu_text_equal_or_null(mu_params_meta(&context, "drill-accept", NULL), "*"))) {
+        return false;
+    }
+    return collector->resources ? collector->resources[resource]
+                                : mu_drill_covers_resource(context.config, resource);
+}
+
 int
 mu_drill_collect_results(struct mu_drill_collector *collector, const struct mu_state *state)
 {
@@ -330,10 +358,13 @@ mu_drill_collect_results(struct mu_drill_collector *collector, const struct mu_s
         }
     }
     for (uint32_t i = 0; !code && i < config->resources_count; i++) {
-        if (collector->resources ? collector->resources[i] : mu_drill_covers_resource(config, i)) {
+        if (is_selected(collector, i)) {
             code = resource_test(collector, i, rows);
         }
-        if (!code && !collector->is_dry_run &&
+        if (collector->is_comparison && !mu_drill_results_has_news(rows, collector->known)) {
+            (void)json_object_clear(rows);
+        }
+        if (!code && !collector->is_dry_run && json_object_size(rows) > 0 &&
             (json_object_size(rows) >= BATCH_ROWS_COUNT || i + 1 == config->resources_count)) {
             code = mu_drill_collect_publish(&collector->io, rows);
         }
@@ -355,4 +386,42 @@ mu_drill_collect_is_due(const json_t *summary, int64_t interval_ms, int64_t rest
     return (rested_ms >= interval_ms || rested_ms >= RETEST_MS) &&
            (mu_field_number(counts, "failed") > 0 || mu_field_number(counts, "outdated") > 0 ||
             age_ms >= interval_ms || -age_ms >= interval_ms);
+}
+
+uint64_t
+mu_drill_collect_sum_activity(const struct mu_state *state)
+{
+    uint64_t sum = 0;
+
+    for (uint32_t i = 0; i < state->config->resources_count; i++) {
+        const bool is_protected = mu_drill_is_protected(state->config, i);
+
+        for (uint32_t k = 0; is_protected && k < state->nodes_count; k++) {
+            const struct mu_state_history *last = mu_state_find_history(
+                state, &(struct mu_state_history){.node_id = state->nodes[k].id,
+                                                  .op.resource = state->config->resources[i].id,
+                                                  .slot = MU_SLOT_LAST});
+
+            sum += last ? (uint64_t)last->changed_ms + 1 : 0;
+        }
+    }
+    return sum;
+}
+
+/* A recent finding is probably being repaired. Slow comparisons take a tenth of the time at most.
+ */
+int64_t
+mu_drill_collect_choose_pause_ms(const json_t *summary, int64_t duration_ms, int64_t quiet_ms)
+{
+    int64_t pause_ms = COMPARISON_MS;
+
+    if (quiet_ms < 0) {
+        return COMPARISON_MIN_MS;
+    }
+    if (json_array_size(json_object_get(summary, "findings")) > 0 &&
+        COMPARISON_MIN_MS + quiet_ms / 4 < pause_ms) {
+        pause_ms = COMPARISON_MIN_MS + quiet_ms / 4;
+    }
+    pause_ms = pause_ms > 10 * duration_ms ? pause_ms : 10 * duration_ms;
+    return pause_ms < COMPARISON_MAX_MS ? pause_ms : COMPARISON_MAX_MS;
 }

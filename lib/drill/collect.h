@@ -5,6 +5,8 @@
 /* Drill collection: has the nodes take the inventories of resources, evaluates them, and publishes
  * the results. "muster drill" and the scheduled drill supply the I/O.
  *
+ * A comparison is a drill of the running protected services that publishes only after a change.
+ *
  * Invariant: a node examines one resource at a time, and the nodes work in parallel. */
 
 #include "drill/drill.h"
@@ -32,6 +34,8 @@ struct mu_drill_collector {
     bool *resources; /* Those to test; null: all. */
     bool *nodes;     /* Those to test; null: all. */
     bool is_dry_run;
+    bool is_comparison;
+    const json_t *known; /* For a comparison: the table of results.h, or null. */
     json_t *report; /* Its arrays "tests" and "without_standby" are filled as in muster-drill(8). */
 
     /* Set by mu_drill_collect_results(). */
@@ -56,5 +60,14 @@ MU_NODISCARD int mu_drill_collect_publish(const struct mu_drill_io *io, json_t *
  * node started the last one. */
 bool mu_drill_collect_is_due(const json_t *summary, int64_t interval_ms, int64_t rested_ms,
                              int64_t wall_ms);
+
+/* Returns a value that changes when a protected service starts or stops, or 0 if none has run. */
+uint64_t mu_drill_collect_sum_activity(const struct mu_state *state);
+
+/* Returns the pause between comparisons, given the duration of the last one and the time since the
+ * last change of the summary or of the cluster, which is negative if no comparison has followed it.
+ */
+int64_t mu_drill_collect_choose_pause_ms(const json_t *summary, int64_t duration_ms,
+                                         int64_t quiet_ms);
 
 #endif /* MU_DRILL_COLLECT_H */

@@ -9,6 +9,7 @@
 #include "model/ip_params.h"
 #include "model/names.h"
 #include "model/params.h"
+#include "model/stateless.h"
 
 enum { INTERVAL_MIN_MS = 60000, TIMEOUT_MAX_MS = 120000 };
 
@@ -36,6 +37,25 @@ mu_drill_covers_resource(const struct mu_config *config, uint32_t resource)
            (one->kind == MU_RESOURCE_PRIMITIVE && one->agent_class != MU_AGENT_FENCE &&
             one->remote_node == MU_CONFIG_NONE &&
             mu_config_bundle_of(config, resource) == MU_CONFIG_NONE);
+}
+
+bool
+mu_drill_is_protected(const struct mu_config *config, uint32_t resource)
+{
+    const struct mu_config_resource *one = &config->resources[resource];
+    const struct mu_config_resource *group =
+        one->parent == MU_CONFIG_NONE ? NULL : &config->resources[one->parent];
+    const char *rest;
+
+    if (!group || group->kind != MU_RESOURCE_GROUP || group->parent != MU_CONFIG_NONE ||
+        strncmp(one->id, group->id, strlen(group->id)) != 0) {
+        return false;
+    }
+    rest = one->id + strlen(group->id);
+    return mu_drill_is_volume(one->provider, one->type) ||
+           (mu_text_equal_or_null(one->class_name, "systemd") &&
+            (mu_text_equal(rest, "-service") ||
+             (*rest == '-' && mu_text_equal_or_null(strrchr(rest, '.'), ".service"))));
 }
 
 static void
@@ -340,17 +360,31 @@ dependency_provider_find(const struct mu_drill_scope *scope, uint32_t resource, 
     return NULL;
 }
 
+static void
+volume_mounts_add(struct mu_drill_site *site, const struct mu_params_context *context,
+                  struct mu_arena *arena)
+{
+    char *directories = mu_arena_strdup(arena, mu_params_lookup_param(context, "directories"));
+
+    for (const char *path; (path = strsep(&directories, " "));) {
+        if (*path) {
+            *mu_vec_add(arena, &site->mounts) = path;
+        }
+    }
+}
+
 struct mu_drill_site
 mu_drill_node_context_make(const struct mu_drill_scope *scope, uint32_t resource, uint32_t node,
                            struct mu_arena *arena)
 {
     struct mu_params_context context = params_context_make(scope->snapshot, resource, node);
     const char *accepted = mu_params_meta(&context, "drill-accept", NULL);
-    struct mu_drill_site site = {.supplier = dependency_provider_find(scope, resource, node, arena),
-                                 .accepted = accepted ? accepted : "",
-                                 .node = context.node->name,
-                                 .is_active = scope->roles[matrix_index(scope, resource, node)] >
-                                              MU_ROLE_STOPPED};
+    struct mu_drill_site site = {
+        .supplier = dependency_provider_find(scope, resource, node, arena),
+        .accepted = accepted ? accepted : "",
+        .node = context.node->name,
+        .is_stateless = mu_stateless_applies(context.config, resource, context.now_ms),
+        .is_active = scope->roles[matrix_index(scope, resource, node)] > MU_ROLE_STOPPED};
 
     for (uint32_t i = 0; i < context.config->resources_count; i++) {
         const struct mu_config_resource *other = &context.config->resources[i];
@@ -364,6 +398,9 @@ mu_drill_node_context_make(const struct mu_drill_scope *scope, uint32_t resource
         value = resource_mount_path(&context, arena);
         if (value && *value) {
             *mu_vec_add(arena, &site.mounts) = value;
+        }
+        if (mu_drill_is_volume(other->provider, other->type)) {
+            volume_mounts_add(&site, &context, arena);
         }
         if (mu_ip_params_is_address_type(other->type)) {
             value = mu_params_lookup_param(&context, "ip");
@@ -399,12 +436,13 @@ mu_drill_resource_to_json(const struct mu_snapshot *snapshot, uint32_t resource,
     if (params.timeout_ms <= 0 || params.timeout_ms > TIMEOUT_MAX_MS) {
         params.timeout_ms = TIMEOUT_MAX_MS;
     }
-    return json_pack("{s:s, s:s, s:s?, s:s, s:o, s:o, s:I, s:s?}", "node", context.node->name,
+    return json_pack("{s:s, s:s, s:s?, s:s, s:o, s:o, s:I, s:s?, s:b}", "node", context.node->name,
                      "class", one->class_name, "provider", one->provider, "type", one->type,
                      "params", pairs_to_json(params.params, params.params_count), "meta",
                      pairs_to_json(params.meta, params.meta_count), "timeout_ms",
                      (json_int_t)params.timeout_ms, "files",
-                     mu_params_meta(&context, "drill-files", NULL));
+                     mu_params_meta(&context, "drill-files", NULL), "protected",
+                     mu_drill_is_protected(snapshot->config, resource));
 }
 
 int64_t

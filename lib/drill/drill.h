@@ -9,6 +9,7 @@
 
 #include <jansson.h>
 
+#include "base/text.h"
 #include "base/vec.h"
 #include "sched/plan.h"
 
@@ -36,7 +37,30 @@ struct mu_drill_site {
     const char *accepted; /* The value of drill-accept; never null. */
     const char *node;
     bool is_active; /* An instance of the resource runs on the node. */
+    bool is_stateless;
 };
+
+/* Returns whether 'path' is 'directory' or below it. The root directory contains only itself. */
+static inline bool
+mu_drill_is_within(const char *path, const char *directory)
+{
+    size_t length = strlen(directory);
+
+    while (length > 1 && directory[length - 1] == '/') {
+        length--;
+    }
+    return strncmp(path, directory, length) == 0 && (path[length] == '/' || !path[length]);
+}
+
+static inline bool
+mu_drill_is_volume(const char *provider, const char *type)
+{
+    return mu_text_equal_or_null(provider, "muster") && mu_text_equal_or_null(type, "volume");
+}
+
+/* Returns whether 'resource' is a service or the volume of a group as "muster protect" writes it.
+ */
+bool mu_drill_is_protected(const struct mu_config *config, uint32_t resource);
 
 struct mu_drill_scope *mu_drill_scope_make(struct mu_arena *arena,
                                            const struct mu_snapshot *snapshot);

@@ -50,14 +50,8 @@ static const char *
 mount_find(const struct mu_drill_site *site, const char *path)
 {
     for (size_t i = 0; i < site->mounts.count; i++) {
-        const char *mount = site->mounts.items[i];
-        size_t length = strlen(mount);
-
-        while (length > 1 && mount[length - 1] == '/') {
-            length--;
-        }
-        if (strncmp(path, mount, length) == 0 && (path[length] == '/' || !path[length])) {
-            return mount;
+        if (mu_drill_is_within(path, site->mounts.items[i])) {
+            return site->mounts.items[i];
         }
     }
     return NULL;
@@ -187,6 +181,61 @@ port_evaluate(const struct mu_drill_site *site, const json_t *own)
                        : (struct outcome){UNTESTED, "the address does not move with the resource"};
 }
 
+static bool
+content_differs(const json_t *own, const json_t *active)
+{
+    return field_differs(own, active, "digest") &&
+           !json_equal(json_object_get(own, "neutral"), json_object_get(active, "neutral"));
+}
+
+/* Each instance of a stateless service may write its own files, but none may be missing. */
+static struct outcome
+data_evaluate(const struct mu_drill_site *site, const json_t *own, const json_t *active)
+{
+    const int64_t use = site->is_stateless ? MU_DRILL_USE_READ : mu_field_number(active, "use");
+    const enum level level = use >= MU_DRILL_USE_STATE ? FAILED : WARNING;
+
+    if (!active) {
+        return (struct outcome){IRRELEVANT, NULL};
+    }
+    if (use == MU_DRILL_USE_OPEN) {
+        return (struct outcome){FAILED, "is written on the active node only"};
+    }
+    if (field_differs(own, active, "names")) {
+        return mu_field_number(own, "files") > mu_field_number(active, "files")
+                   ? (struct outcome){level, "has files that the active node lacks"}
+                   : (struct outcome){FAILED, "lacks files that the active node has"};
+    }
+    if (content_differs(own, active)) {
+        return (struct outcome){level, "has other content than on the active node"};
+    }
+    if (mu_field_is_true(active, "partial")) {
+        return (struct outcome){level == FAILED ? FAILED : UNTESTED,
+                                "is local, and has too many files to compare"};
+    }
+    return (struct outcome){PASSED, NULL};
+}
+
+static struct outcome
+certificate_evaluate(const struct evaluation *evaluation, const json_t *own, const json_t *active)
+{
+    const char *fault = mu_drill_get_text(own, "fault");
+    const bool is_served = mu_field_is_true(active, "keyed") || mu_field_is_true(own, "keyed");
+
+    /* A failover does not make this worse. */
+    if (*fault && mu_drill_field_equals(active, "fault", fault)) {
+        return (struct outcome){
+            WARNING, mu_text_make(evaluation->arena, "%s, also on the active node", fault)};
+    }
+    if (*fault) {
+        return (struct outcome){
+            is_served || (active && mu_field_is_true(own, "exists")) ? FAILED : WARNING, fault};
+    }
+    return is_served && !mu_field_is_true(own, "keyed")
+               ? (struct outcome){FAILED, "has no matching private key"}
+               : (struct outcome){PASSED, NULL};
+}
+
 static struct outcome
 subject_compare_with_active(const struct evaluation *evaluation, const json_t *own,
                             const json_t *active)
@@ -225,8 +274,7 @@ subject_compare_with_active(const struct evaluation *evaluation, const json_t *o
     if (field_differs(own, active, "size")) {
         return (struct outcome){WARNING, "has another size than on the active node"};
     }
-    if (field_differs(own, active, "digest") &&
-        !json_equal(json_object_get(own, "neutral"), json_object_get(active, "neutral"))) {
+    if (content_differs(own, active) || field_differs(own, active, "source")) {
         return (struct outcome){WARNING, "differs from the active node's"};
     }
     if (evaluation->reference && !mu_field_is_true(active, "exists") &&
@@ -272,6 +320,12 @@ subject_evaluate(const struct evaluation *evaluation, const json_t *own, const j
     if (mu_drill_field_equals(own, "check", "port")) {
         return port_evaluate(evaluation->site, own);
     }
+    if (mu_drill_field_equals(own, "check", "data")) {
+        return data_evaluate(evaluation->site, own, active);
+    }
+    if (mu_drill_field_equals(own, "check", "certificate")) {
+        return certificate_evaluate(evaluation, own, active);
+    }
     if (*fault && !mu_field_is_true(own, "tolerable")) {
         return (struct outcome){need >= MU_DRILL_NEED_NAMED ? FAILED : WARNING, fault};
     }
@@ -315,6 +369,31 @@ used_mounts_record(struct evaluation *evaluation, json_t *inventory)
     }
 }
 
+/* What could not be found on the active node was not checked here. */
+static void
+untested_subjects_add(json_t *inventory, json_t *reference)
+{
+    const char *key;
+    json_t *active;
+
+    json_object_foreach(reference, key, active)
+    {
+        const char *check = mu_drill_get_text(active, "check");
+
+        if (json_object_get(inventory, key) || mu_text_equal(check, "validate-all")) {
+            continue;
+        }
+        if (json_object_get(active, "skipped")) {
+            mu_field_set(inventory, key, json_incref(active));
+        } else if (mu_names_is_among(check, "certificate data share")) {
+            mu_field_set(inventory, key,
+                         json_pack("{s:s, s:s, s:s}", "check", check, "name",
+                                   mu_drill_get_text(active, "name"), "skipped",
+                                   "the node runs an older release"));
+        }
+    }
+}
+
 static json_t *
 check_result_build(const char *check, const char *name, struct outcome outcome, const char *detail)
 {
@@ -347,14 +426,7 @@ mu_drill_evaluate(const struct mu_drill_site *site, json_t *inventory, json_t *r
         *mu_drill_get_text(json_object_get(inventory, "validate-all "), "fault") != '\0';
     used_mounts_record(&evaluation, inventory);
     used_mounts_record(&evaluation, reference);
-    /* What could not be found on the active node was not checked here. */
-    json_object_foreach(reference, key, own)
-    {
-        if (json_object_get(own, "skipped") && !json_object_get(inventory, key) &&
-            !mu_drill_field_equals(own, "check", "validate-all")) {
-            mu_field_set(inventory, key, json_incref(own));
-        }
-    }
+    untested_subjects_add(inventory, reference);
     json_object_foreach(inventory, key, own)
     {
         struct outcome outcome =

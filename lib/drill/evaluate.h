@@ -20,6 +20,9 @@
  *   empty, logs                         a document root has no content; is a log file's directory
  *   directory, matched, pooled          is a directory; was found by a wildcard; is on ZFS
  *   digest, neutral                     checksums of the content, with and without the node's name
+ *   use, files, names, partial          data: enum mu_drill_use; the number of files; a checksum
+ *                                       of their paths; there are too many to compare them all
+ *   keyed, source                       a certificate's key was found; what a share has mounted
  *
  * Invariant: a subject that was not examined is never reported as passed. */
 
@@ -32,6 +35,14 @@ enum mu_drill_need {
     MU_DRILL_NEED_NAMED,    /* A configuration file refers to it. */
     MU_DRILL_NEED_DIRECT,   /* A parameter or the command line refers to it. */
     MU_DRILL_NEED_REQUIRED, /* The start fails without it. */
+};
+
+/* What a service does with a directory. */
+enum mu_drill_use {
+    MU_DRILL_USE_SCRATCH, /* It has logs or a cache there. */
+    MU_DRILL_USE_READ,    /* Nothing indicates that it writes there. */
+    MU_DRILL_USE_STATE,   /* It is expected to write there. */
+    MU_DRILL_USE_OPEN,    /* It has a file open for writing. */
 };
 
 /* Returns {"result", "fatal", "checks"} as in muster-drill(8), a new reference. 'reference' is

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "drill/results.h"
 
+#include "base/array.h"
 #include "base/digest.h"
 #include "base/text.h"
 #include "base/time.h"
@@ -11,9 +12,9 @@
 
 static const int64_t TIME_MAX_MS = (int64_t)1 << 47;
 
-static const char *const check_names[] = {"agent",     "validate-all", "unit", "program", "file",
-                                          "device",    "mount",        "user", "group",   "port",
-                                          "interface", "locale",       "host", "sysctl"};
+static const char *const check_names[] = {
+    "agent", "validate-all", "unit",   "program", "file",   "device",      "mount", "user", "group",
+    "port",  "interface",    "locale", "host",    "sysctl", "certificate", "data",  "share"};
 
 static bool
 is_failure_or_warning(const json_t *row)
@@ -130,6 +131,34 @@ is_less_thorough(const json_t *row, const json_t *old)
            (mu_drill_field_equals(old, "result", "failed") && mu_field_is_true(old, "compared") &&
             !mu_field_is_true(row, "compared") && !mu_drill_field_equals(row, "result", "none") &&
             mu_drill_field_equals(row, "definition", mu_drill_get_text(old, "definition")));
+}
+
+static bool
+is_news(const json_t *row, const json_t *old)
+{
+    static const char *const fields[] = {"result", "checks", "definition", "files"};
+
+    if (!old) {
+        return is_failure_or_warning(row);
+    }
+    return !is_less_thorough(row, old) &&
+           MU_ANY(field, fields, MU_COUNT(fields),
+                  !mu_drill_field_equals(row, *field, mu_drill_get_text(old, *field)));
+}
+
+bool
+mu_drill_results_has_news(json_t *rows, const json_t *table)
+{
+    const char *key;
+    json_t *row;
+
+    json_object_foreach(rows, key, row)
+    {
+        if (is_news(row, json_object_get(table, key))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void

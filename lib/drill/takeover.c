@@ -446,20 +446,35 @@ mu_takeover_review_facts(struct mu_takeover *takeover)
 void
 mu_takeover_review_inventory(struct mu_takeover *takeover, struct mu_takeover_node *node,
                              const struct mu_takeover_unit *unit, json_t *inventory,
-                             json_t *reference)
+                             json_t *reference, struct mu_drill_site site)
 {
-    struct mu_drill_site site = {
-        .accepted = "", .node = node->name, .is_active = mu_takeover_is_running(unit, node)};
-    json_t *result = mu_drill_evaluate(&site, inventory, reference, takeover->arena);
-    const json_t *checks = json_object_get(result, "checks");
+    const json_t *checks;
+    json_t *result;
 
+    site.node = node->name;
+    site.is_active = mu_takeover_is_running(unit, node);
+    for (size_t i = 0; i < json_array_size(takeover->directories); i++) {
+        *mu_vec_add(takeover->arena, &site.mounts) =
+            json_string_value(json_array_get(takeover->directories, i));
+    }
+    result = mu_drill_evaluate(&site, inventory, reference, takeover->arena);
+    checks = json_object_get(result, "checks");
     for (size_t i = 0; i < json_array_size(checks); i++) {
         const json_t *one = json_array_get(checks, i);
         const char *text =
             mu_text_make(takeover->arena, "%s %s %s", mu_drill_get_text(one, "check"),
                          mu_drill_get_text(one, "subject"), mu_drill_get_text(one, "text"));
 
-        if (mu_drill_field_equals(one, "result", "failed")) {
+        /* The cluster notices by itself when one of these is corrected, so no ban is needed. */
+        if (mu_drill_field_equals(one, "result", "failed") &&
+            mu_names_is_among(mu_drill_get_text(one, "check"),
+                              "certificate data share validate-all")) {
+            takeover->lowers_tolerance = true;
+            mu_takeover_add_finding(
+                takeover, MU_TAKEOVER_WARNING, NULL,
+                "node \"%s\" will not count for the failure tolerance: %s; \"muster drill\" then shows the remedies",
+                node->name, text);
+        } else if (mu_drill_field_equals(one, "result", "failed")) {
             mu_takeover_reject_node(takeover, node, "unit",
                                     mu_text_make(takeover->arena, "%s; correct that", text));
         } else if (mu_drill_field_equals(one, "result", "warning")) {
@@ -468,6 +483,28 @@ mu_takeover_review_inventory(struct mu_takeover *takeover, struct mu_takeover_no
         }
     }
     json_decref(result);
+}
+
+void
+mu_takeover_review_data(struct mu_takeover *takeover, const char *name, json_t *reference,
+                        const struct mu_drill_site *site)
+{
+    const char *key;
+    json_t *subject;
+
+    json_object_foreach(reference, key, subject)
+    {
+        const char *path = mu_drill_get_text(subject, "name");
+
+        if (mu_field_number(subject, "use") >= MU_DRILL_USE_STATE &&
+            (mu_field_number(subject, "files") > 0 || !site->is_stateless) &&
+            !mu_drill_is_finding_accepted(site, "data", path)) {
+            mu_takeover_add_finding(
+                takeover, MU_TAKEOVER_WARNING, NULL,
+                "the local data in %s does not move with the service; use --data and --disk or, if each node may have its own, run \"muster resource meta %s set drill-accept %s\" afterwards",
+                path, name, path);
+        }
+    }
 }
 
 /* If no instance runs, only the start at boot indicates which node has the data. */
@@ -500,6 +537,9 @@ instances_review(struct mu_takeover *takeover, const struct mu_takeover_unit *un
         return;
     }
     if (holder->is_local || mu_takeover_has_address(holder)) {
+        if (json_array_size(takeover->directories) > 0) {
+            return;
+        }
         mu_takeover_add_finding(
             takeover, MU_TAKEOVER_WARNING, "unit",
             "unit \"%s\" runs on several nodes, and Muster copies no data: after a failover, clients get the data of another node than \"%s\"",

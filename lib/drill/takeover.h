@@ -70,6 +70,7 @@ struct mu_takeover {
     bool is_address_new;     /* The cluster does not manage the address yet. */
     bool is_address_changed; /* The address is new, or gets other parameters. */
     json_t *directories;     /* An array of the paths that move with the service, or null. */
+    bool lowers_tolerance;   /* Result: a node is admitted, but would fail a drill. */
     MU_VEC(struct mu_takeover_node) nodes;
     struct mu_takeover_node *holder; /* Where the service is and stays, or null. */
     MU_VEC(struct mu_takeover_finding) findings;
@@ -95,10 +96,15 @@ bool mu_takeover_is_essential_unit(const char *unit);
 /* Reviews the facts. Chooses the holder, unless the caller has set that of an existing group. */
 void mu_takeover_review_facts(struct mu_takeover *takeover);
 
-/* Compares the drill inventory of 'node' with 'reference', the holder's, which may be null. */
+/* Compares the drill inventory of 'node' with 'reference', the holder's, which may be null.
+ * 'site' has the settings of the group. */
 void mu_takeover_review_inventory(struct mu_takeover *takeover, struct mu_takeover_node *node,
                                   const struct mu_takeover_unit *unit, json_t *inventory,
-                                  json_t *reference);
+                                  json_t *reference, struct mu_drill_site site);
+
+/* Names the local data that the service of the group 'name' writes. */
+void mu_takeover_review_data(struct mu_takeover *takeover, const char *name, json_t *reference,
+                             const struct mu_drill_site *site);
 
 /* Checks that the user, and not chance, chooses the instance of a service that is not stateless. */
 void mu_takeover_review_instances(struct mu_takeover *takeover);

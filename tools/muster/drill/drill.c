@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* "muster drill": tests whether the standby nodes could take over, and publishes the results. */
 
+#include "tools/muster/drill/drill.h"
+
 #include <poll.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -223,7 +225,24 @@ tests_run(struct drill *drill)
     mu_arena_init(&drill->scratch.arena, MU_SIZE_GIB(4));
     code = mu_drill_collect_results(&drill->collector, state);
     mu_arena_done(&drill->scratch.arena);
-    return code ? code : fencing_test(drill);
+    return code;
+}
+
+int
+mu_muster_drill_compare(struct mu_tool *tool, const char *name)
+{
+    json_auto_t *report = json_pack("{s:[], s:[]}", "tests", "without_standby");
+    struct drill drill = {.tool = tool,
+                          .collector = {.io = {on_node_query, on_state_fetch, on_pause, &drill},
+                                        .is_comparison = true,
+                                        .report = report}};
+    int code = mu_client_open(tool, &drill.connection);
+
+    code = code ? code : mu_snapshot_get(tool, &drill.snapshot);
+    code = code ? code : resource_or_node_select(&drill, name);
+    code = code ? code : tests_run(&drill);
+    mu_connection_close(drill.connection);
+    return code;
 }
 
 /* Gives a restarted standby the time to catch up. A long copy is reported instead. */
@@ -275,6 +294,7 @@ mu_muster_drill_run(struct mu_tool *tool, int argc, char **argv)
         json_pack("{s:s, s:o, s:[], s:[], s:[]}", "format", "drill-1", "at",
                   mu_show_time(mu_tool_now_ms()), "tests", "without_standby", "fencing");
     code = code ? code : tests_run(&drill);
+    code = code ? code : fencing_test(&drill);
     code = code ? code : report_print(&drill);
     mu_connection_close(drill.connection);
     json_decref(drill.collector.report);

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "drill/json.h"
+#include "model/names.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/status/muster_status.h"
 
@@ -51,6 +52,28 @@ test_result_print(struct mu_tool *tool, const char *title, const json_t *test)
     }
 }
 
+static bool
+has_finding(const json_t *report, const char *names)
+{
+    const json_t *test;
+    const json_t *check;
+    size_t i;
+    size_t k;
+
+    json_array_foreach(json_object_get(report, "tests"), i, test)
+    {
+        json_array_foreach(json_object_get(test, "checks"), k, check)
+        {
+            if (mu_names_is_among(mu_drill_get_text(check, "check"), names) &&
+                (mu_drill_field_equals(check, "result", "failed") ||
+                 mu_drill_field_equals(check, "result", "warning"))) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 void
 mu_drill_text_print(struct mu_tool *tool, const json_t *report)
 {
@@ -85,6 +108,16 @@ mu_drill_text_print(struct mu_tool *tool, const json_t *report)
     (void)fflush(stdout);
     if (tool->is_dry_run) {
         mu_tool_say(tool, "the cluster would run these tests, and start or stop nothing");
+    }
+    if (has_finding(report, "data")) {
+        mu_tool_say(
+            tool,
+            "to make data move with its service, run \"muster protect UNIT --data DIR --disk DEVICE\" while the service runs on the node with the current data");
+    }
+    if (has_finding(report, "certificate data file")) {
+        mu_tool_say(
+            tool,
+            "to make configuration, certificates or static content equal, run \"muster cluster copy PATH...\" on the node with the correct files");
     }
     if (has_findings) {
         mu_tool_say(tool,

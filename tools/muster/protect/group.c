@@ -18,6 +18,7 @@
 #include "tools/common/client/request.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/common/config/xml.h"
+#include "tools/muster/drill/drill.h"
 #include "tools/muster/protect/data.h"
 #include "whatif/inject.h"
 
@@ -233,7 +234,8 @@ result_await(struct mu_protect *protect)
     mu_diagnostic_annotate(tool, json_pack("{s:s}", "node", place));
     mu_tool_say(tool, "%s is protected and runs on %s; to undo this, run \"muster unprotect %s\"",
                 protect->name, place, protect->name);
-    return MU_TOOL_OK;
+    return protect->takeover.lowers_tolerance ? mu_muster_drill_compare(tool, protect->name)
+                                              : MU_TOOL_OK;
 }
 
 static int

@@ -7,6 +7,7 @@
 
 #include "base/array.h"
 #include "drill/collect.h"
+#include "drill/evaluate.h"
 #include "model/advice.h"
 #include "model/cib_request.h"
 #include "model/params.h"
@@ -360,12 +361,22 @@ mu_protect_compare_nodes(struct mu_protect *protect, const struct mu_takeover_un
     json_auto_t *replies = json_object();
     const struct scope compared = {NULL, unit, is_compared};
     json_t *task = task_make(protect, NULL, unit);
-    int code = task_run(protect, task, (struct scope){NULL, unit, is_reference}, replies);
-    json_t *reference =
-        takeover->holder
-            ? json_object_get(json_object_get(replies, takeover->holder->name), "inventory")
-            : NULL;
+    const char *accepted =
+        mu_edit_get(protect->edit->doc, protect->name, MU_EDIT_META, "drill-accept");
+    const struct mu_drill_site site = {.accepted = accepted ? accepted : "",
+                                       .is_stateless = protect->is_stateless};
+    json_t *reference = NULL;
+    int code;
 
+    (void)json_object_update_new(task,
+                                 json_pack("{s:b, s:b, s:O*}", "protected", true, "validate",
+                                           !mu_drill_is_finding_accepted(&site, "validate-all", ""),
+                                           "provided", takeover->directories));
+    code = task_run(protect, task, (struct scope){NULL, unit, is_reference}, replies);
+    if (takeover->holder) {
+        reference = json_object_get(json_object_get(replies, takeover->holder->name), "inventory");
+    }
+    mu_takeover_review_data(takeover, protect->name, reference, &site);
     mu_field_set(task, "wanted", mu_drill_collect_list_subjects(reference));
     code = code ? code : task_run(protect, task, compared, replies);
     for (size_t i = 0; !code && i < takeover->nodes.count; i++) {
@@ -378,7 +389,7 @@ mu_protect_compare_nodes(struct mu_protect *protect, const struct mu_takeover_un
                                     node->name, mu_field_text(reply, "error"));
         } else if (reply && is_in_scope(takeover, compared, node)) {
             mu_takeover_review_inventory(takeover, node, unit, json_object_get(reply, "inventory"),
-                                         reference);
+                                         reference, site);
         }
     }
     return code;
