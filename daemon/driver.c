@@ -653,6 +653,14 @@ api_wall_ms(void *context)
     return mu_recording_read_clock(driver->recording);
 }
 
+static bool
+api_is_own_process(void *context, int pid)
+{
+    const struct mu_driver *driver = context;
+
+    return mu_drills_is_comparing(driver->drills, pid);
+}
+
 static const char *
 api_cluster_name(void *context)
 {
@@ -915,6 +923,7 @@ open_clients(struct mu_driver *driver, struct mu_errbuf *err)
         .job_search = api_job_search,
         .core = api_core,
         .wall_ms = api_wall_ms,
+        .is_own_process = api_is_own_process,
         .cluster_name = api_cluster_name,
         .trouble = api_trouble,
         .is_joining = api_is_joining,

@@ -100,6 +100,9 @@ struct mu_api_host {
     /* Votes, results of fence checks and state disks. May be left out. */
     struct mu_readings (*readings)(void *context);
 
+    /* Returns whether the daemon itself makes routine requests from 'pid'. May be left out. */
+    bool (*is_own_process)(void *context, int pid);
+
     /* Whether this node hears nothing of its cluster. */
     bool (*is_lease_expired)(void *context);
     /* What Corosync tells monitoring; see daemon/corosync/ring_facts.h. A new reference, or

@@ -208,6 +208,10 @@ mu_api_access_run_logged(struct mu_api *api, const struct mu_api_call *call,
         json_object_get(call->request, "digest")) {
         return; /* This response only asks the client to send the complete configuration. */
     }
+    if (!refusal[0] && api->host.is_own_process &&
+        api->host.is_own_process(api->host.context, who.pid)) {
+        return;
+    }
     if (mu_access_log_make_entry(&who, call->request, refusal[0] ? refusal : NULL, &api->scratch,
                                  &entry)) {
         mu_api_worker_run_in_daemon(

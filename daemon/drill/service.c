@@ -453,6 +453,12 @@ mu_drills_on_state_change(struct mu_drills *drills)
     tick_arm_within(drills, TICK_MS);
 }
 
+bool
+mu_drills_is_comparing(const struct mu_drills *drills, int pid)
+{
+    return drills->is_comparing && pid > 0 && pid == drills->scheduled.pid;
+}
+
 const json_t *
 mu_drills_get_summary(const struct mu_drills *drills, uint64_t *version)
 {

@@ -43,6 +43,9 @@ char *mu_drills_handle_query(struct mu_drills *drills, const struct mu_effect_no
 /* Handles the query DRILL_RESULTS, and returns the reply on the heap. */
 char *mu_drills_receive_results(struct mu_drills *drills, const char *text);
 
+/* Returns whether 'pid' is the child that compares the protected services. */
+bool mu_drills_is_comparing(const struct mu_drills *drills, int pid);
+
 /* Returns the summary or null, and adds the number of its changes to '*version'. */
 const json_t *mu_drills_get_summary(const struct mu_drills *drills, uint64_t *version);
 
