@@ -271,7 +271,7 @@ broken_hooks_build(const struct mu_host_facts_context *context)
 
     for (uint32_t i = 0; i < context->resources_count; i++) {
         const struct mu_config_resource *primitive = &context->resources[i];
-        const struct mu_hook *hook = mu_hook_find(primitive->type);
+        const struct mu_hook *hook = mu_hook_find(primitive->provider, primitive->type);
 
         if (hook && primitive->agent_class == MU_AGENT_OCF &&
             !mu_pcmk_command_is_ours(hook->command)) {

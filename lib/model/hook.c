@@ -12,8 +12,11 @@ static const struct mu_hook hooks[] = {
 };
 
 const struct mu_hook *
-mu_hook_find(const char *type)
+mu_hook_find(const char *provider, const char *type)
 {
+    if (mu_text_equal_or_null(provider, "muster")) {
+        return NULL;
+    }
     for (size_t i = 0; type && i < sizeof(hooks) / sizeof(hooks[0]); i++) {
         if (mu_names_is_among(type, hooks[i].types)) {
             return &hooks[i];

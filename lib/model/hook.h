@@ -20,8 +20,9 @@ struct mu_hook {
     const char *harm;    /* The consequence of a failed call. */
 };
 
-/* Returns the hook of the software that the agent 'type' manages, or null. 'type' may be null. */
-const struct mu_hook *mu_hook_find(const char *type);
+/* Returns the hook of the software that the agent 'type' manages, or null. Muster's own agents
+ * need none. Both names may be null. */
+const struct mu_hook *mu_hook_find(const char *provider, const char *type);
 
 /* Returns the problem of a machine on which the command of 'hook' is not Muster's. */
 const char *mu_hook_describe_problem(struct mu_arena *arena, const struct mu_hook *hook);

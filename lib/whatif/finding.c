@@ -698,7 +698,9 @@ judge_hooks(const struct mu_snapshot *snapshot, const struct mu_machine *machine
         const char *id = machine->broken_hooks[i];
         uint32_t index = mu_config_find_resource(snapshot->config, id);
         const struct mu_hook *hook =
-            index == MU_CONFIG_NONE ? NULL : mu_hook_find(snapshot->config->resources[index].type);
+            index == MU_CONFIG_NONE ? NULL
+                                    : mu_hook_find(snapshot->config->resources[index].provider,
+                                                   snapshot->config->resources[index].type);
 
         if (hook && may_run_on(snapshot, index, node_find(snapshot, machine))) {
             mu_finding_add(findings, MU_SEVERITY_ERROR, machine->node, MU_HOOK_REMEDY,

@@ -65,7 +65,7 @@ const char *
 mu_agent_rules_find_lack(const struct mu_agent_rules *rules, const char *provider, const char *type)
 {
     struct mu_arena *arena = rules->arena;
-    const struct mu_hook *known = mu_hook_find(type);
+    const struct mu_hook *known = mu_hook_find(provider, type);
     struct mu_hook hook = {.caller = "the agent", .harm = "the call fails"};
 
     if (known && !rules->skips_hooks && !mu_pcmk_command_is_ours(known->command)) {
