@@ -267,15 +267,15 @@ mu_drbd_cluster_read(struct mu_drbd_cluster *cluster, struct mu_drbd_facts *fact
     if (cluster->events) {
         (void)events_drain(cluster);
     }
-    /* The record must not be older than the membership, for rule 8. */
+    /* The record must not be older than the peer's report, for rule 8. */
     if (!nodes_read(cluster) || (!(cluster->events && cluster->cib) && !record_read(cluster))) {
         return false;
     }
     peer_state = attribute_get(cluster, params->peer, MU_REPLICATION_MARK_STATE);
     facts->holders = cluster->holders;
     facts->is_peer_member = muster_is_true(node_find(cluster, params->peer), "member");
-    facts->is_peer_attached =
-        facts->is_peer_member && peer_state && !mu_text_equal(peer_state, "failed");
+    facts->is_peer_failed = facts->is_peer_member && mu_text_equal_or_null(peer_state, "failed");
+    facts->is_peer_attached = facts->is_peer_member && peer_state && !facts->is_peer_failed;
     facts->is_promotion_requested =
         mu_value_bool(attribute_get(cluster, params->node, MU_DRBD_REQUEST_PROMOTE), false);
     facts->is_discard_requested =

@@ -26,7 +26,7 @@ is_current(const struct mu_drbd_facts *facts)
         return facts->evidence.is_trusted && !facts->is_split;
     }
     return facts->evidence.is_trusted || facts->evidence.is_forced ||
-           (state->disk >= MU_DRBD_CONSISTENT && facts->is_peer_member);
+           (state->disk >= MU_DRBD_CONSISTENT && facts->is_peer_failed);
 }
 
 enum mu_drbd_verdict
@@ -35,7 +35,10 @@ mu_drbd_policy_check_promotion(const struct mu_drbd_facts *facts)
     if (facts->holders == MU_DRBD_OTHER || !is_current(facts)) {
         return MU_DRBD_REFUSE;
     }
-    return mu_drbd_state_is_in_sync(&facts->state) ? MU_DRBD_PERMIT : MU_DRBD_PERMIT_IF_STORED;
+    if (facts->holders == MU_DRBD_BOTH && mu_drbd_state_is_in_sync(&facts->state)) {
+        return MU_DRBD_PERMIT;
+    }
+    return MU_DRBD_PERMIT_IF_STORED;
 }
 
 enum mu_drbd_verdict

@@ -11,19 +11,19 @@
  * Invariant: unless a user forces it, only a copy with all acknowledged writes is promoted.
  *
  * 1. Only a holder is promoted.
- * 2. A node that is not in sync records itself as the only holder before it is promoted. DRBD calls
- *    no handler if its metadata has the peer as outdated, which can be wrong after a crash.
+ * 2. Unless two holders are in sync, a node stores itself as the only holder before its promotion.
  * 3. A primary that has lost its peer stores the record before writes resume, even if it is the
  *    only holder already. A delayed store of rule 5 then fails.
- * 4. The handler succeeds only for a holder.
+ * 4. The handler succeeds only for a holder, and during a promotion only after rule 2.
  * 5. The peer is added only by the holder, and only while both are in sync. The other node can
  *    notice a disconnection later.
  * 6. A disk fails without a handler or a pause, so the record can be late. A copy is therefore
  *    trusted only from a comparison with the peer's disk until it stops being UpToDate.
  * 7. UpToDate is no such evidence: DRBD gives that state to any consistent disk that connects to a
  *    diskless peer (sanitize_state() in drbd_state.c).
- * 8. An untrusted copy is promoted only as the only holder, and while the peer is a member. After a
- *    forced start without the peer, the record can be old.
+ * 8. An untrusted copy is promoted only as the only holder, and only if the peer reports a failed
+ *    disk. Otherwise the record can be late, or old after a forced start. One loss remains: after a
+ *    resynchronization both disks fail before the next store, and only the first works again.
  * 9. A copy is discarded only on request, and never that of a primary or of the only holder. */
 
 #include "agents/drbd/state.h"
@@ -42,6 +42,7 @@ struct mu_drbd_facts {
     enum mu_drbd_holders holders;
     bool is_peer_member;
     bool is_peer_attached; /* The instance of the peer is started, and reports no failed disk. */
+    bool is_peer_failed;   /* It is started, and reports a failed disk. */
     bool is_split;         /* DRBD has reported a split brain since the last connection. */
     bool is_overdue;       /* The attached peer has had enough time to connect. */
     bool is_handler_lost;  /* Writes have been suspended for a while, and no handler runs. */
