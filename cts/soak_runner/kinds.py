@@ -97,6 +97,8 @@ KINDS = [
          "{source}/cts/pcmk/differential.py --calls 1000 --seed {seeds}000", ANY, programs=["cibadmin"]),
     Kind("guard-mutants", "the simulator of self-fencing detects a removed rule", 15, ["cts/guard/sim"],
          "make -s check-guard-mutants MUTANTS={case}", cases=mutants_of("cts/guard/guard_mutants.py")),
+    Kind("drbd-mutants", "the simulator of the DRBD agent detects a removed rule", 5, ["cts/drbd/sim"],
+         "make -s check-drbd-mutants MUTANTS={case}", cases=mutants_of("cts/drbd/drbd_mutants.py")),
     Kind("pg-mutants", "the tests of the PostgreSQL agent detect a removed rule", 30,
          ["cts/pg/sim", "cts/unit/test_pg"],
          "make -s check-pg-mutants MUTANTS={case}", cases=mutants_of("cts/pg/pg_mutants.py")),
