@@ -21,8 +21,8 @@ enum { CONNECT_MS = 30000, HANDLER_START_MS = 10000, DRBD_MAJOR = 147 };
 
 /* The content of the state file. It outlives a package upgrade, so only append fields. */
 struct saved {
-    int64_t unconnected_ms; /* Since when the peer is expected to connect, or 0. */
-    int64_t unhandled_ms;   /* Since when writes are suspended without a handler, or 0. */
+    int64_t waiting_ms;   /* Since when this secondary waits for the data of a member, or 0. */
+    int64_t unhandled_ms; /* Since when writes are suspended without a handler, or 0. */
     int64_t device_sectors;
     int64_t disk_sectors; /* At the last change of 'device_sectors'. */
     struct mu_drbd_evidence evidence;
@@ -101,9 +101,18 @@ saved_write(struct mu_drbd_instance *instance, const struct saved *saved)
            file_fail(instance, "write");
 }
 
+/* A request that remained would apply to a later failure. */
+static bool
+requests_delete(struct mu_drbd_cluster *cluster)
+{
+    return mu_drbd_cluster_set(cluster, MU_DRBD_REQUEST_PROMOTE, NULL) &&
+           mu_drbd_cluster_set(cluster, MU_DRBD_REQUEST_DISCARD, NULL);
+}
+
 bool
 mu_drbd_instance_reset(struct mu_drbd_instance *instance)
 {
+    (void)requests_delete(&instance->cluster);
     return saved_write(instance, &(struct saved){0});
 }
 
@@ -155,7 +164,7 @@ mu_drbd_instance_observe(struct mu_drbd_instance *instance)
     const char *split = mu_drbd_device_path(&instance->device, "split");
     const bool is_read = mu_drbd_cluster_read(&instance->cluster, facts);
     struct saved saved = saved_read(instance);
-    bool is_unconnected;
+    bool is_waiting;
     bool is_unhandled;
 
     facts->state = mu_drbd_device_read(&instance->device);
@@ -163,10 +172,10 @@ mu_drbd_instance_observe(struct mu_drbd_instance *instance)
         (void)unlink(split);
     }
     facts->is_split = access(split, F_OK) == 0;
-    is_unconnected = facts->is_peer_attached && state->link != MU_DRBD_CONNECTED &&
-                     state->disk != MU_DRBD_DISKLESS;
+    is_waiting = facts->is_peer_member && !state->is_primary && state->disk != MU_DRBD_DISKLESS &&
+                 state->peer_disk != MU_DRBD_UP_TO_DATE;
     is_unhandled = state->is_suspended && !lock_owner_find(instance, MU_DRBD_LOCK_HANDLER);
-    facts->is_overdue = timer_update(&saved.unconnected_ms, is_unconnected) > CONNECT_MS;
+    facts->is_overdue = timer_update(&saved.waiting_ms, is_waiting) > CONNECT_MS;
     facts->is_handler_lost = timer_update(&saved.unhandled_ms, is_unhandled) > HANDLER_START_MS;
     facts->has_disk_grown = growth_detect(&instance->device, &saved);
     facts->evidence = saved.evidence;
@@ -219,14 +228,6 @@ mu_drbd_instance_publish(struct mu_drbd_instance *instance, const struct mu_drbd
            mu_drbd_cluster_set(cluster, MU_REPLICATION_MARK_LAG, summary->lag) &&
            mu_drbd_cluster_set(cluster, MU_REPLICATION_MARK_PROGRESS, summary->progress) &&
            mu_drbd_cluster_set(cluster, MU_REPLICATION_MARK_NOTICE, summary->notice);
-}
-
-/* A request that remained would apply to a later failure. */
-static bool
-requests_delete(struct mu_drbd_cluster *cluster)
-{
-    return mu_drbd_cluster_set(cluster, MU_DRBD_REQUEST_PROMOTE, NULL) &&
-           mu_drbd_cluster_set(cluster, MU_DRBD_REQUEST_DISCARD, NULL);
 }
 
 void

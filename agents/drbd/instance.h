@@ -33,7 +33,7 @@ void mu_drbd_instance_log_error(struct mu_drbd_instance *instance);
 
 /* The following functions need MU_DRBD_LOCK_STEP. */
 
-/* Deletes the evidence about the disk. */
+/* Deletes the evidence about the disk, and the requests that concern it. */
 bool mu_drbd_instance_reset(struct mu_drbd_instance *instance);
 
 /* Updates the facts; those of this node also if musterd does not respond. */

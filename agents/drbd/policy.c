@@ -6,12 +6,14 @@ mu_drbd_policy_update_evidence(const struct mu_drbd_facts *facts)
 {
     const struct mu_drbd_state *state = &facts->state;
     const bool is_compared = state->peer_disk >= MU_DRBD_INCONSISTENT;
+    struct mu_drbd_evidence evidence = facts->evidence;
 
-    return (struct mu_drbd_evidence){.is_trusted = state->disk == MU_DRBD_UP_TO_DATE &&
-                                                   (facts->evidence.is_trusted || is_compared),
-                                     .is_forced = facts->evidence.is_forced && !state->is_primary &&
-                                                  state->disk >= MU_DRBD_INCONSISTENT &&
-                                                  state->peer_disk != MU_DRBD_UP_TO_DATE};
+    evidence.is_trusted = state->disk == MU_DRBD_UP_TO_DATE && (evidence.is_trusted || is_compared);
+    if (state->is_primary || state->disk < MU_DRBD_INCONSISTENT ||
+        state->peer_disk == MU_DRBD_UP_TO_DATE) {
+        evidence.is_forced = false;
+    }
+    return evidence;
 }
 
 static bool

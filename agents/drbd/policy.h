@@ -44,7 +44,7 @@ struct mu_drbd_facts {
     bool is_peer_attached; /* The instance of the peer is started, and reports no failed disk. */
     bool is_peer_failed;   /* It is started, and reports a failed disk. */
     bool is_split;         /* DRBD has reported a split brain since the last connection. */
-    bool is_overdue;       /* The attached peer has had enough time to connect. */
+    bool is_overdue;       /* This secondary has waited too long for the data of a member. */
     bool is_handler_lost;  /* Writes have been suspended for a while, and no handler runs. */
     bool has_disk_grown;
     bool manages_link; /* False outside a recurring monitor, and so in maintenance. */

@@ -64,9 +64,18 @@ problem_describe(struct mu_arena *arena, const struct mu_drbd_params *params,
                             params->peer, params->peer);
     }
     if (!is_promotable && !has_peer && state->peer_disk != MU_DRBD_UP_TO_DATE) {
-        return stale_describe(arena, params, facts);
+        /* Advice to accept a loss would be wrong while the other instance is starting. */
+        return !facts->is_peer_member || facts->is_peer_failed || facts->is_overdue
+                   ? stale_describe(arena, params, facts)
+                   : NULL;
     }
-    if (facts->is_overdue && !state->is_primary) {
+    if (facts->is_overdue && state->link == MU_DRBD_CONNECTED &&
+        state->disk == MU_DRBD_INCONSISTENT) {
+        return mu_text_make(arena,
+                            "neither copy is complete; to overwrite one with that of NODE, %s",
+                            command_format(arena, params, "promote", "NODE"));
+    }
+    if (facts->is_overdue && state->link != MU_DRBD_CONNECTED && has_peer) {
         return mu_text_make(arena,
                             "DRBD cannot connect to %s; check the network, the firewall for TCP "
                             "port %d, and \"journalctl -k -g drbd\"",
@@ -97,7 +106,6 @@ mu_drbd_summary_make(struct mu_arena *arena, const struct mu_drbd_params *params
         summary.state = "failed";
     } else if (is_promotable && state->link == MU_DRBD_CONNECTED) {
         summary.state = "sync";
-        summary.lag = "0";
     } else if (mu_drbd_state_is_in_sync(state)) {
         summary.state = "catchup";
     } else if (has_source) {
@@ -105,6 +113,8 @@ mu_drbd_summary_make(struct mu_arena *arena, const struct mu_drbd_params *params
         summary.progress =
             mu_text_make(arena, "%d", state->progress / PROGRESS_STEP * PROGRESS_STEP);
     }
+    /* The primary has it too, so that a change of the role sets only one attribute. */
+    summary.lag = mu_drbd_state_is_in_sync(state) ? "0" : NULL;
     if (facts->has_disk_grown) {
         summary.notice = mu_text_make(
             arena, "a disk has grown; when both disks are larger, run \"muster mirror grow %s\"",

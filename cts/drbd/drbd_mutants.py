@@ -28,7 +28,7 @@ MUTANTS = [
     mutant("5-by-holder", "== MU_DRBD_SELF ? MU_DRBD_RECORD_BOTH", "!= MU_DRBD_BOTH ? MU_DRBD_RECORD_BOTH"),
     mutant("5-in-sync", "if (mu_drbd_state_is_in_sync(state))", "if (!state->is_suspended)"),
     mutant("6-trust", "facts->evidence.is_trusted && !", "state->disk >= MU_DRBD_CONSISTENT && !"),
-    mutant("6-distrust", "state->disk == MU_DRBD_UP_TO_DATE && (facts->evidence", "(facts->evidence"),
+    mutant("6-distrust", "is_trusted = state->disk == MU_DRBD_UP_TO_DATE &&", "is_trusted ="),
     mutant("7-diskless-peer", "state->peer_disk >= MU_DRBD_INCONSISTENT", "true"),
     mutant("8-failed-peer", "facts->is_peer_failed", "true"),
     mutant("9-discard", "!(state->is_primary || facts->holders == MU_DRBD_SELF)", "true", "erased"),

@@ -150,6 +150,19 @@ START_TEST(a_forced_promotion_ends_when_a_better_copy_connects)
 }
 END_TEST
 
+START_TEST(no_loss_is_advised_while_the_peer_starts)
+{
+    struct mu_drbd_facts facts = facts_make(BOOTED, MU_DRBD_OTHER);
+
+    facts.is_peer_member = true;
+    ck_assert(!mu_drbd_summary_make(&arena, &params, &facts).problem);
+    facts.is_overdue = true;
+    ck_assert(strstr(mu_drbd_summary_make(&arena, &params, &facts).problem, "mirror promote"));
+    facts.is_peer_attached = true;
+    ck_assert(strstr(mu_drbd_summary_make(&arena, &params, &facts).problem, "port 7788"));
+}
+END_TEST
+
 START_TEST(a_split_brain_waits_for_a_user)
 {
     struct mu_drbd_facts facts = facts_make(BOOTED, MU_DRBD_OTHER);
@@ -180,6 +193,7 @@ main(void)
     tcase_add_test(tests, invalid_parameters_are_refused);
     tcase_add_loop_test(tests, each_state_has_its_score_and_remedy, 0, (int)MU_COUNT(reports));
     tcase_add_test(tests, a_forced_promotion_ends_when_a_better_copy_connects);
+    tcase_add_test(tests, no_loss_is_advised_while_the_peer_starts);
     tcase_add_test(tests, a_split_brain_waits_for_a_user);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);
