@@ -53,7 +53,7 @@ PACKAGE_LABS = ("test_guides", "test_adopt", "test_adopt_settings", "test_adopt_
 # They start first, so that none is left to run alone at the end.
 LONG_TESTS = (*PACKAGE_LABS, "test_chaos", "test_minority", "test_self_fencing", "test_recovery",
               "test_upgrade", "test_update_database", "test_update", "test_systemd", "test_substitute",
-              "sim", "test_job_starvation", "growth", "reasons", "test_daemon", "test_http")
+              "test_protect_data", "sim", "test_job_starvation", "growth", "reasons", "test_daemon", "test_http")
 
 INHERITED = ("TMPDIR", "MUSTER_CASES", "MUSTER_LAB_LOGS", "MUSTER_OLD_TREE")
 

@@ -2,11 +2,13 @@
 /* Destroy: a machine stops being a node, and keeps nothing that could bring its
  * cluster back by accident. */
 #include <errno.h>
+#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agents/data/protocol.h"
 #include "api/node_query.h"
 #include "base/text.h"
 #include "sys/pcmk_disk.h"
@@ -37,6 +39,18 @@ struct destroy {
     bool is_after_all;   /* --after-all */
     bool keeps_corosync; /* Other software depends on it. */
 };
+
+/* The conditions stay, or a unit could start on its empty directories. */
+static void
+volumes_announce(void)
+{
+    glob_t found = {0};
+
+    if (glob(MU_DATA_DROP_IN("*"), 0, NULL, &found) == 0) {
+        mu_output_line("  leave their data on its disk, unmounted; to keep using it here, first run \"muster unprotect\"");
+    }
+    globfree(&found);
+}
 
 static int
 preconditions_check(struct mu_tool *tool, const struct destroy *destroy)
@@ -84,6 +98,7 @@ plan_print(struct mu_tool *tool, const struct destroy *destroy)
         mu_output_line("  disarm self-fencing, and stop muster-guard");
     }
     mu_output_line("  leave the units of protected services disabled");
+    volumes_announce();
     if (mu_setup_machine_systemctl("is-active", "muster-web")) {
         mu_output_line(
             "  leave muster-web running; to stop it, run \"systemctl disable --now muster-web\"");

@@ -229,12 +229,13 @@ mu_data_inspect_undo(struct mu_protect *protect)
         }
     }
     if (!mu_data_moves_out(protect)) {
-        return MU_TOOL_OK;
+        /* An absent node might have moved its data before the command was interrupted. */
+        return protect->data->is_configured ? MU_TOOL_OK : mu_data_require_nodes(protect);
     }
     if (!protect->takeover.holder || mu_field_text(protect->takeover.holder->facts, "error")) {
         return mu_tool_fail(
             protect->tool,
-            "cannot copy the data back, because no node has mounted it; run \"muster resource start %s\", or see \"Recovering the data\" in muster-protect(8)",
+            "cannot copy the data back, because no node has mounted it; end any maintenance and run \"muster resource start %s\", or see \"Recovering the data\" in muster-protect(8)",
             protect->name);
     }
     return protect->data->phase == MU_DATA_SWITCHING || protect->data->phase == MU_DATA_RETURNED

@@ -70,6 +70,8 @@ json_t *mu_data_get_reply(const struct mu_protect *protect, const struct mu_take
 MU_NODISCARD int mu_data_run_job(struct mu_protect *protect, const char *action, bool is_copy);
 /* Sets the record. A node that is in the middle of a move becomes the holder. */
 MU_NODISCARD int mu_data_read_records(struct mu_protect *protect);
+/* Fails if a node is offline. */
+MU_NODISCARD int mu_data_require_nodes(struct mu_protect *protect);
 /* Excludes other commands, waits for the switch of a killed one, and reads the records. */
 MU_NODISCARD int mu_data_lock_nodes(struct mu_protect *protect);
 

@@ -71,9 +71,6 @@ static int
 disk_inspect(struct mu_protect *protect)
 {
     const struct mu_takeover *takeover = &protect->takeover;
-    const struct mu_takeover_node *absent =
-        MU_FIND(node, takeover->nodes.items, takeover->nodes.count,
-                mu_field_text(node->facts, "error") != NULL);
     int code = mu_data_open(protect, false);
     struct mu_data *data = protect->data;
 
@@ -85,15 +82,10 @@ disk_inspect(struct mu_protect *protect)
                             "the data is being moved back; first run \"muster unprotect %s\"",
                             protect->name);
     }
-    if (absent && data->disk && !data->is_configured) {
-        return mu_tool_fail(
-            protect->tool,
-            "cannot examine the disk of node \"%s\": %s; wait for the node, or omit it with --nodes",
-            absent->name, mu_field_text(absent->facts, "error"));
-    }
     *mu_vec_add(takeover->arena, &protect->members) =
         (struct mu_protect_member){data->id, "ocf:muster:volume op monitor interval=10s"};
-    code = mu_data_run_action(protect, "inspect", NULL);
+    code = data->disk && !data->is_configured ? mu_data_require_nodes(protect) : MU_TOOL_OK;
+    code = code ? code : mu_data_run_action(protect, "inspect", NULL);
     data->facts = data->replies;
     if (code) {
         return code;
@@ -174,6 +166,11 @@ devices_review(struct mu_protect *protect)
     struct mu_data *data = protect->data;
     int code = MU_TOOL_OK;
 
+    if (mu_field_is_true(json_object_get(data->facts, takeover->holder->name), "has_conditions")) {
+        return mu_tool_fail(
+            protect->tool,
+            "the data of the service is on a volume whose resource was deleted; see \"Recovering the data\" in muster-protect(8)");
+    }
     mu_field_foreach_in(one, data->directories)
     {
         code = code ? code : mu_data_refuse_overlap(protect, json_string_value(one));

@@ -76,7 +76,7 @@ mu_data_run_job(struct mu_protect *protect, const char *action, bool is_copy)
             (void)mu_data_run_action(protect, "cancel", mu_protect_is_holder);
             return MU_TOOL_FAILED;
         }
-        if (is_copy && copied > 0 && mu_instant_is_due(report, mu_clock_now())) {
+        if (is_copy && size > 0 && copied > 0 && mu_instant_is_due(report, mu_clock_now())) {
             mu_tool_say(protect->tool, "copied %lld of %lld MiB",
                         mu_data_to_mib(copied < size ? copied : size), mu_data_to_mib(size));
             (void)fflush(stdout);
@@ -120,12 +120,28 @@ mu_data_read_records(struct mu_protect *protect)
         if (phase > data->phase) {
             data->phase = phase;
             data->record = record;
-            if (phase > (data->is_configured ? MU_DATA_MOVED : MU_DATA_CLAIMED)) {
+            if (phase > (data->is_configured ? MU_DATA_RETURNING : MU_DATA_CLAIMED)) {
                 takeover->holder = &takeover->nodes.items[i];
             }
         }
     }
     return code;
+}
+
+int
+mu_data_require_nodes(struct mu_protect *protect)
+{
+    const struct mu_takeover *takeover = &protect->takeover;
+    const struct mu_takeover_node *absent =
+        MU_FIND(node, takeover->nodes.items, takeover->nodes.count,
+                mu_field_text(node->facts, "error") != NULL);
+
+    return absent
+               ? mu_tool_fail(
+                     protect->tool,
+                     "cannot examine the disk of node \"%s\": %s; repeat the command when the node is back or has been removed",
+                     absent->name, mu_field_text(absent->facts, "error"))
+               : MU_TOOL_OK;
 }
 
 static int
