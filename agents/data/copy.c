@@ -365,6 +365,12 @@ list_write(struct copy *copy)
     return mu_data_check(copy->task, -errno, "write", list_path);
 }
 
+static bool
+is_repeated(const char *const *roots, size_t index)
+{
+    return MU_ANY(earlier, roots, index, mu_text_equal(*earlier, roots[index]));
+}
+
 bool
 mu_data_copy(struct mu_data_task *task, const char *const *roots, enum mu_data_pass pass)
 {
@@ -390,8 +396,7 @@ mu_data_copy(struct mu_data_task *task, const char *const *roots, enum mu_data_p
         is_done = directory_update(&copy, task->directories[i], roots[i]);
     }
     for (size_t i = 0; is_done && task->directories[i]; i++) {
-        is_done = MU_ANY(earlier, roots, i, mu_text_equal(*earlier, roots[i])) ||
-                  root_update(&copy, roots, roots[i]);
+        is_done = is_repeated(roots, i) || root_update(&copy, roots, roots[i]);
     }
     return is_done && (copy.is_final ? sum_verify(&copy) : list_write(&copy));
 }

@@ -38,12 +38,19 @@ attribute_read(struct mu_data_task *task, dev_t device, const char *name)
 }
 
 /* Serial numbers and the UUIDs of LVM do not count, because cloned machines have equal ones. */
+static bool
+is_unique(const char *text)
+{
+    static const char *const schemes[] = {"naa.", "eui.", "uuid.", "mpath-"};
+
+    return MU_ANY(scheme, schemes, MU_COUNT(schemes), strstr(text, *scheme) != NULL);
+}
+
 static const char *
 identity_find(struct mu_data_task *task, int fd, dev_t device)
 {
     static const char *const names[] = {"wwid", "device/wwid", "dm/uuid", "../wwid",
                                         "../device/wwid"};
-    static const char *const schemes[] = {"naa.", "eui.", "uuid.", "mpath-"};
     struct loop_info64 loop = {0};
 
     if (major(device) == LOOP_MAJOR && ioctl(fd, LOOP_GET_STATUS64, &loop) == 0) {
@@ -54,7 +61,7 @@ identity_find(struct mu_data_task *task, int fd, dev_t device)
     for (size_t i = 0; i < MU_COUNT(names); i++) {
         const char *text = attribute_read(task, device, names[i]);
 
-        if (MU_ANY(scheme, schemes, MU_COUNT(schemes), strstr(text, *scheme) != NULL)) {
+        if (is_unique(text)) {
             return mu_text_make(task->arena, "%s %s", text,
                                 attribute_read(task, device, "partition"));
         }

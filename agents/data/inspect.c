@@ -3,14 +3,13 @@
 
 #include <errno.h>
 #include <fts.h>
-#include <grp.h>
 #include <mntent.h>
-#include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/path.h"
 #include "model/names.h"
+#include "sys/nss.h"
 
 enum { SECTOR_BYTES = 512 };
 
@@ -133,8 +132,8 @@ mu_data_inspect_directories(struct mu_data_task *task)
 static void
 owner_note(json_t *owners, json_t *seen, const struct stat *status)
 {
-    const struct passwd *user;
-    const struct group *group;
+    struct mu_nss_user user;
+    const char *group;
     char key[32];
 
     (void)mu_text_format(key, sizeof(key), "%u:%u", status->st_uid, status->st_gid);
@@ -142,13 +141,11 @@ owner_note(json_t *owners, json_t *seen, const struct stat *status)
         return;
     }
     mu_field_set(seen, key, json_true());
-    user = getpwuid(status->st_uid);
-    if (user) {
-        mu_field_set(json_object_get(owners, "user"), user->pw_name, json_integer(user->pw_uid));
+    if (mu_nss_find_uid(status->st_uid, &user)) {
+        mu_field_set(json_object_get(owners, "user"), user.name, json_integer(user.uid));
     }
-    group = getgrgid(status->st_gid);
-    if (group) {
-        mu_field_set(json_object_get(owners, "group"), group->gr_name, json_integer(group->gr_gid));
+    if (mu_nss_find_gid(status->st_gid, &group)) {
+        mu_field_set(json_object_get(owners, "group"), group, json_integer(status->st_gid));
     }
 }
 
@@ -190,17 +187,17 @@ mu_data_measure(struct mu_data_task *task)
 static int64_t
 user_find(const char *name)
 {
-    const struct passwd *user = getpwnam(name);
+    struct mu_nss_user user;
 
-    return user ? (int64_t)user->pw_uid : -1;
+    return mu_nss_find_user(name, &user) ? (int64_t)user.uid : -1;
 }
 
 static int64_t
 group_find(const char *name)
 {
-    const struct group *group = getgrnam(name);
+    gid_t gid;
 
-    return group ? (int64_t)group->gr_gid : -1;
+    return mu_nss_find_group(name, &gid) ? (int64_t)gid : -1;
 }
 
 static bool

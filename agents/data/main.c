@@ -115,10 +115,9 @@ disk_claim(struct mu_data_task *task)
 }
 
 static bool
-node_finish(struct mu_data_task *task)
+data_require(struct mu_data_task *task)
 {
-    return mount_points_create(task) && mu_data_add_conditions(task) &&
-           mu_data_set_phase(task, MU_DATA_UNCLAIMED);
+    return mount_points_create(task) && mu_data_add_conditions(task);
 }
 
 static bool
@@ -144,7 +143,7 @@ action_run(struct mu_data_task *task, bool is_in_job)
         {"claim", disk_claim, false},
         {"copy-in", mu_data_copy_in, true},
         {"switch-in", mu_data_switch_in, true},
-        {"finish", node_finish, false},
+        {"require", data_require, false},
         {"copy-out", mu_data_copy_out, true},
         {"switch-out", mu_data_switch_out, true},
         {"release", mu_data_remove_conditions, false},

@@ -47,7 +47,8 @@ volumes_announce(void)
     glob_t found = {0};
 
     if (glob(MU_DATA_DROP_IN("*"), 0, NULL, &found) == 0) {
-        mu_output_line("  leave their data on its disk, unmounted; to keep using it here, first run \"muster unprotect\"");
+        mu_output_line(
+            "  leave their data on its disk, unmounted; to keep using it here, first run \"muster unprotect\"");
     }
     globfree(&found);
 }

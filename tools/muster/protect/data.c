@@ -149,7 +149,7 @@ data_configure(struct mu_protect *protect)
 }
 
 static bool
-needs_finish(const struct mu_protect *protect)
+needs_conditions(const struct mu_protect *protect)
 {
     const struct mu_data *data = protect->data;
 
@@ -190,28 +190,31 @@ data_preview(struct mu_protect *protect)
             "stop the service, copy the last changes, keep each original as DIR" MU_DATA_ORIGINAL_SUFFIX
             ", and start the service on the copy");
     }
-    if (needs_finish(protect)) {
+    if (needs_conditions(protect)) {
         mu_protect_announce_step(protect, "require-data", NULL,
                                  "let the units start only where the data is mounted");
     }
     return MU_TOOL_OK;
 }
 
+/* systemd reloads before the commit, because a reload delays the probes. */
 static int
 data_prepare(struct mu_protect *protect)
 {
-    if (!protect->data || protect->data->is_configured) {
-        return MU_TOOL_OK;
+    int code = MU_TOOL_OK;
+
+    if (mu_data_moves_in(protect)) {
+        code = transfer_run(protect, "copy-in", "switch-in");
+    } else if (protect->data && !protect->data->is_configured) {
+        code = mu_data_run_action(protect, "start-volume", mu_protect_is_holder);
     }
-    return mu_data_moves_in(protect)
-               ? transfer_run(protect, "copy-in", "switch-in")
-               : mu_data_run_action(protect, "start-volume", mu_protect_is_holder);
+    return code || !needs_conditions(protect) ? code : mu_data_run_action(protect, "require", NULL);
 }
 
 static int
 data_finish(struct mu_protect *protect)
 {
-    return needs_finish(protect) ? mu_data_run_action(protect, "finish", NULL) : MU_TOOL_OK;
+    return protect->data ? mu_data_run_action(protect, "unclaim", NULL) : MU_TOOL_OK;
 }
 
 int
@@ -278,12 +281,6 @@ data_undo(struct mu_protect *protect)
         protect, protect->data->kind == MU_DATA_NETWORK ? "stop-volume" : "release", NULL);
 }
 
-static int
-data_finish_undo(struct mu_protect *protect)
-{
-    return protect->data ? mu_data_run_action(protect, "unclaim", NULL) : MU_TOOL_OK;
-}
-
 const struct mu_protect_target mu_protect_data = {{
     [MU_PROTECT_CONFIGURE] = data_configure,
     [MU_PROTECT_PREVIEW] = data_preview,
@@ -292,5 +289,5 @@ const struct mu_protect_target mu_protect_data = {{
     [MU_PROTECT_UNDO_PREVIEW] = data_preview_undo,
     [MU_PROTECT_UNDO_PREPARE] = data_prepare_undo,
     [MU_PROTECT_UNDO] = data_undo,
-    [MU_PROTECT_UNDO_FINISH] = data_finish_undo,
+    [MU_PROTECT_UNDO_FINISH] = data_finish,
 }};

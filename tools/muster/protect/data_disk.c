@@ -228,10 +228,11 @@ static int
 source_choose(struct mu_protect *protect)
 {
     struct mu_takeover *takeover = &protect->takeover;
+    struct mu_takeover_node *local =
+        MU_FIND(one, takeover->nodes.items, takeover->nodes.count, one->is_local);
 
     if (!takeover->holder && !protect->data->has_group) {
-        takeover->holder =
-            MU_FIND(one, takeover->nodes.items, takeover->nodes.count, one->is_local);
+        takeover->holder = local;
     }
     if (!takeover->holder) {
         return mu_tool_fail(

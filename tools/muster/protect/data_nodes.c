@@ -145,7 +145,7 @@ mu_data_require_nodes(struct mu_protect *protect)
 }
 
 static int
-rival_refuse(struct mu_protect *protect, const char *node)
+conflict_refuse(struct mu_protect *protect, const char *node)
 {
     return mu_tool_fail(
         protect->tool,
@@ -173,14 +173,14 @@ mu_data_lock_nodes(struct mu_protect *protect)
                             strerror(errno));
     }
     if (flock(fileno(protect->lock), LOCK_EX | LOCK_NB) < 0) {
-        return rival_refuse(protect, local->name);
+        return conflict_refuse(protect, local->name);
     }
     code = mu_data_read_records(protect);
     for (size_t i = 0; !code && i < takeover->nodes.count; i++) {
         const struct mu_takeover_node *node = &takeover->nodes.items[i];
 
         if (node != local && mu_field_is_true(mu_data_get_reply(protect, node), "locked")) {
-            code = rival_refuse(protect, node->name);
+            code = conflict_refuse(protect, node->name);
         }
     }
     if (!code && is_any_switching(protect)) {
