@@ -49,9 +49,10 @@ knet_ping_timeout: 6000
 knet_pong_count: 1
 }
 """) + "logging {\nsyslog_priority: warning\n}\n"
-# The defaults are those of "muster cluster init", which would cost more than the boot.
+# The resource defaults are those of "muster cluster init", which would cost more than the boot.
 CONFIGURATION = """primitive power stonith:fence_pair params pcmk_host_list=node1,node2
 rsc_defaults resource-stickiness=1 migration-threshold=3 failure-backoff=10s
+op_defaults timeout=120s
 """
 FILES = {
     "etc/corosync/corosync.conf": COROSYNC,
@@ -79,6 +80,12 @@ rm -f var/lib/dbus/machine-id lib/systemd/system-generators/rpc-pipefs-generator
     lib/systemd/system/sysinit.target.wants/*setup-dev* lib/systemd/system/local-fs.target.wants/*
 find lib/systemd/system/sockets.target.wants -type l ! -name '*journald*' ! -name 'dbus*' -delete
 """
+BUSY_DIRECTORIES = ["etc", "usr/lib/systemd", "usr/lib/drbd", "usr/lib/ocf", "usr/lib/tmpfiles.d", "usr/libexec/muster",
+                    "usr/share/dbus-1", "usr/lib/locale/C.utf8"]
+BUSY_PROGRAMS = """/usr/lib/systemd/systemd /usr/local/lib/busybox /usr/lib/*/kronosnet/crypto_nss.so awk basename bash
+    blkid cat corosync cut date dbus-daemon dirname drbdadm drbdmeta drbdsetup expr findmnt grep id ip ln logger mkdir
+    modprobe mount muster muster-guard musterd perl readlink rm rsync sed sh sleep systemctl systemd-run
+    systemd-tmpfiles tr umount uname"""
 CUTS = {"all": "drop", "mirror": "tcp dport 7788-7799 drop; tcp sport 7788-7799 drop", "none": ""}
 
 
@@ -291,6 +298,7 @@ def start_pair(logs: Path, packages: Sequence[str] = (), disk_mb: int = 512) -> 
             image.files.write(path, text)
         shutil.copy(HERE / "fence_pair", image.files.path("usr/sbin"))
         shutil.copy(image.unpacked / "bin/busybox", image.files.path("usr/local/lib"))
+        image.copy_to_disk(BUSY_DIRECTORIES, BUSY_PROGRAMS)
         ip("link", "set", BRIDGE, "address", "52:54:00:00:00:fe")
         ip("link", "set", "lo", "up")
         ip("address", "add", f"{HOST}/24", "dev", BRIDGE)

@@ -58,6 +58,12 @@ DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o Dpkg::Use-Pty=0 -o Dpkg::Option
 rm -rf /usr/sbin/policy-rc.d /etc/apt/sources.list* /var/lib/apt/lists/*
 echo 'APT::Get::Assume-Yes "1";' >/etc/apt/apt.conf.d/99test
 """
+# Writes an archive of the directories $1, and of the programs $2 with their libraries and symbolic links.
+PACK = """PATH=/usr/sbin:/usr/bin
+programs=$(which $2)
+files=$(ldd $programs 2>&1 | grep -o '/[^ ]*\\.so[^ :]*' | sed 's|^/lib|/usr/lib|' | sort -u)
+tar -c bin sbin lib lib64 $1 $({ realpath -s $programs $files; realpath $programs $files; } | cut -c2- | sort -u)
+"""
 # Emulation is slow: start little, and wait long.
 TRIM = """set -e
 cd "$1"
@@ -137,6 +143,17 @@ class Image:
         self.directory = directory
         self.unpacked = unpack(packages)
         self.files = booted.Machine()
+        self.local = directory / "local"  # The initial contents of each guest's root disk.
+        self.local.mkdir()
+
+    def copy_to_disk(self, directories: Sequence[str], programs: str) -> None:
+        """Each use of a shared file waits for the host, so put the busiest ones on the guests' own disks."""
+        upper = self.local / "upper"
+        upper.mkdir()
+        run_on_host("sh", "-c", 'chroot "$1" sh -c "$3" sh "$4" "$5" | tar -xC "$2"', "sh", self.files.root, upper,
+                    PACK, " ".join(directories), programs)
+        for name in directories:
+            os.setxattr(upper / name, "trusted.overlay.opaque", b"y")
 
     def install(self, packages: Sequence[str]) -> None:
         """Installs packages into the image with apt, which the guests cannot use for lack of an uplink."""

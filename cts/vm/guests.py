@@ -56,7 +56,7 @@ class Guest:
         for tag, path in ("image", image.files.root), ("modules", image.unpacked / "usr/lib/modules"):
             self.options += ["-virtfs",
                              f"local,path={path},mount_tag={tag},security_model=none,readonly=on,multidevs=remap"]
-        run_on_host("mkfs.ext4", "-qF", f"{self.base}-root")
+        run_on_host("mkfs.ext4", "-qF", "-E", "lazy_itable_init=0", "-d", image.local, f"{self.base}-root")
         ip("tuntap", "add", f"tap{node}", "mode", "tap")
 
     def make_data_disk(self) -> list[str]:

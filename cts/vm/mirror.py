@@ -31,7 +31,7 @@ from cluster_pair import Node, Pair, log_directory, start_pair
 from record_service import Service, wait_until
 
 DISK_MB = 128
-WRITE_PAUSE_S = 0.25
+WRITE_PAUSE_S = 0.5
 STATUS_PAUSE_S = 3
 # How long the status may lag behind DRBD. It includes Corosync's timeouts, on a loaded host.
 STATUS_LAG_S = 60
