@@ -366,6 +366,7 @@ fi
 %{helpers}/muster-passwd
 %{helpers}/muster-setup
 %{helpers}/muster-map
+%{helpers}/muster-copy
 %{helpers}/muster-transfer
 %{helpers}/pcmk
 %{_sbindir}/mu_simulate

@@ -25,6 +25,7 @@ EXEMPT = {
     "api",  # Refuses what would change something.
     "alert test",  # Refused: it tries what is there, and changes nothing of it.
     "cluster update", "job submit", "job map",  # A last --dry-run would belong to their command.
+    "cluster copy",  # It changes files; see test_copy.py.
     "configure commit",  # Needs the draft of a session.
     # Whole machines; see test_setup.py and test_package.py.
     "cluster init", "cluster join", "cluster add", "cluster remove", "cluster adopt",

@@ -108,6 +108,9 @@ class EveryCommand(LabTest):
                 elif status == 2 and name != "status":
                     self.assertTrue(json.loads(output)["error"])
 
+    def test_no_file_is_copied_without_encryption(self):
+        self.assertIn("Corosync would send them unencrypted", self.tool("cluster", "copy", "/etc/shells").stderr)
+
     def test_fields(self):
         self.assertEqual(self.document("resource", "locate", "a")["resources"], [
             {"id": "a", "locations": [{"node": "node1", "instance": "a", "role": "Started"}]}])

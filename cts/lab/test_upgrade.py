@@ -317,6 +317,10 @@ class AllFeatures(RollingUpgrade):
         for node in nodes:
             self.upgrade(node)
             self.assertEqual(self.progress(), paused)
+            if node == "node2":
+                done = self.tool("cluster", "copy", "/etc/shells", "node2", "node3")
+                self.assertEqual((done.returncode, done.stdout), (1, "node2: up to date\n"))
+                self.assertIn('node "node3": the node runs release 0.4', done.stderr)
         self.assertEqual([call for call in self.lines("calls")[seen:] if call.split()[2] not in HARMLESS], [])
         self.good("cluster", "update", "--resume")
         self.assertCountEqual(self.lines("runs"), nodes)

@@ -70,7 +70,7 @@ demand() { # NAMES PAGE BEFORE AFTER
     done <"$work/$1"
 }
 
-# Words of the crm shell that are refused: {"cluster copy", ...
+# Words of the crm shell that are refused: {"cluster diff", ...
 sed -n -e 's/^    {"\([a-z_ -]*\)",$/\1/p' -e 's/^    {"\([a-z_ -]*\)", .*/\1/p' \
     "$top/tools/muster/cli/refused.c" >"$work/refused words"
 demand "refused words" muster-crm.7 '^\.It Sy "?' '"?$'

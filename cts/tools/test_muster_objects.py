@@ -273,7 +273,7 @@ echo '<resource-agent name="A"><parameters><parameter name="version{version}"/><
             self.assertEqual(file.read(), drawn)
 
     def test_words_that_are_not_taken_say_what_to_do(self):
-        self.refused("cluster", "copy", "/etc/hosts", code=2, holds="scp")
+        self.refused("cluster", "diff", "/etc/hosts", code=2, holds="ssh")
         self.refused("corosync", "status", code=2, holds="muster-corosync(8)")
         self.refused("script", "list", code=2, holds="-f FILE")
         self.refused("cluster", "start", "beta", holds="ssh beta")

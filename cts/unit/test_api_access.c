@@ -99,6 +99,7 @@ static const struct expectation queries[] = {
     {"job-output logs", ROOT, "{}"},
     {"corosync", ROOT, "{}"},
     {"remote-key", ROOT, "new"},
+    {"copy", ROOT, "{}"},
 };
 
 static const enum mu_node_query_type query_types[] = {

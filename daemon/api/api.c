@@ -92,7 +92,8 @@ node_query_track(struct mu_api *api, uint64_t client, uint64_t request, const ch
         .serial = ++api->node_queries_count,
         .has_one_reply =
             mu_node_query_parse(name, &query, NULL) == 0 &&
-            (query.type == MU_NODE_QUERY_LOGS || query.type == MU_NODE_QUERY_DRILL)};
+            (query.type == MU_NODE_QUERY_LOGS || query.type == MU_NODE_QUERY_DRILL ||
+             query.type == MU_NODE_QUERY_COPY)};
 }
 
 static void

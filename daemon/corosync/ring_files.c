@@ -213,6 +213,15 @@ running_link_read(struct mu_arena *arena, cmap_handle_t cmap, int link)
     return list.data;
 }
 
+static bool
+is_encrypted(struct mu_arena *arena, cmap_handle_t cmap)
+{
+    const char *cipher = value_read(arena, cmap, "totem.crypto_cipher");
+
+    return cipher ? !mu_text_equal(cipher, "none")
+                  : mu_text_equal_or_null(value_read(arena, cmap, "totem.secauth"), "on");
+}
+
 json_t *
 mu_ring_files_report(struct mu_arena *arena, const struct mu_ring_files *files, cmap_handle_t cmap)
 {
@@ -232,11 +241,12 @@ mu_ring_files_report(struct mu_arena *arena, const struct mu_ring_files *files, 
         }
     }
     return json_pack(
-        "{s:s, s:s, s:s?, s:o, s:s?, s:s?, s:s?, s:b, s:b}", "settings", files->summary.settings,
-        "options", files->summary.options, "unloaded", unloaded_setting_find(arena, files, cmap),
-        "links", rows, "key_id", key_id_read(arena, files, ""), "running_key_id",
-        value_read(arena, cmap, key_record), "next_key_id",
-        key_id_read(arena, files, MU_RINGCONF_NEXT_KEY), "has_former_key",
+        "{s:s, s:s, s:s?, s:o, s:s?, s:s?, s:s?, s:b, s:b, s:b}", "settings",
+        files->summary.settings, "options", files->summary.options, "unloaded",
+        unloaded_setting_find(arena, files, cmap), "links", rows, "key_id",
+        key_id_read(arena, files, ""), "running_key_id", value_read(arena, cmap, key_record),
+        "next_key_id", key_id_read(arena, files, MU_RINGCONF_NEXT_KEY), "has_former_key",
         access(mu_text_make(arena, "%s" MU_RINGCONF_OLD_KEY, files->key_path), F_OK) == 0,
-        "uses_key", mu_ring_change_uses_key_file(&files->summary));
+        "uses_key", mu_ring_change_uses_key_file(&files->summary), "encrypted",
+        is_encrypted(arena, cmap));
 }

@@ -12,6 +12,7 @@
 #include "daemon/exec/exec_process.h"
 #include "drill/json.h"
 #include "sys/clock.h"
+#include "sys/file_io.h"
 
 enum {
     SLOTS_COUNT = 8,
@@ -30,6 +31,7 @@ struct slot {
 
 struct mu_drill_runner {
     const struct mu_exec_config *exec;
+    const char *program;
     struct slot slots[SLOTS_COUNT];
 };
 
@@ -67,16 +69,17 @@ on_deadline(void *user)
 }
 
 static int
-helper_start(struct slot *slot, const json_t *task)
+helper_start(struct slot *slot, const char *program, const json_t *task)
 {
-    int input_fd = memfd_create("muster-drill-task", MFD_CLOEXEC);
+    char *text = json_dumps(task, JSON_COMPACT);
+    int input_fd = text ? mu_file_open_memory(text, strlen(text)) : -1;
     int output_fd = memfd_create("muster-drill-inventory", MFD_CLOEXEC);
     int error = -ENOMEM;
 
-    if (input_fd >= 0 && output_fd >= 0 && json_dumpfd(task, input_fd, JSON_COMPACT) == 0 &&
-        lseek(input_fd, 0, SEEK_SET) == 0) {
+    free(text);
+    if (input_fd >= 0 && output_fd >= 0) {
         error = mu_exec_process_spawn(
-            &slot->process, &(struct mu_spawn){.argv = (const char *[]){MU_INVENTORY_PROGRAM, NULL},
+            &slot->process, &(struct mu_spawn){.argv = (const char *[]){program, NULL},
                                                .options = {.resets_signals = true,
                                                            .group = MU_SPAWN_NEW_SESSION,
                                                            .stdin_fd = input_fd,
@@ -129,9 +132,9 @@ helper_result_poll(struct slot *slot)
                                                                      : NULL;
     if (!text || pread(slot->output_fd, text, (size_t)size, 0) != size) {
         free(text);
-        text = error_reply("muster-inventory failed", size > REPLY_SIZE_MAX
-                                                          ? "its output exceeds 120 KiB"
-                                                          : "see the log of the node");
+        text = error_reply("the helper program failed", size > REPLY_SIZE_MAX
+                                                            ? "its output exceeds 120 KiB"
+                                                            : "see the log of the node");
     }
     slot_release(slot);
     return text;
@@ -166,8 +169,8 @@ task_handle(struct mu_drill_runner *runner, json_t *task)
                  json_pack("{s:s, s:s, s:s, s:s, s:I}", "ocf", host->ocf_root, "lsb",
                            host->lsb_folder, "helpers", host->helpers_folder, "secrets",
                            host->secrets_folder, "id", (json_int_t)host->node_id));
-    error = helper_start(free_slot, task);
-    return error ? error_reply("cannot run muster-inventory", strerror(-error))
+    error = helper_start(free_slot, runner->program, task);
+    return error ? error_reply("cannot run the helper program", strerror(-error))
                  : helper_result_poll(free_slot);
 }
 
@@ -184,10 +187,17 @@ mu_drill_runner_reply(struct mu_drill_runner *runner, const char *text)
 struct mu_drill_runner *
 mu_drill_runner_new(const struct mu_exec_config *exec)
 {
+    return mu_drill_runner_new_for(exec, MU_INVENTORY_PROGRAM);
+}
+
+struct mu_drill_runner *
+mu_drill_runner_new_for(const struct mu_exec_config *exec, const char *program)
+{
     struct mu_drill_runner *runner = calloc(1, sizeof(*runner));
 
     mu_assert(runner);
     runner->exec = exec;
+    runner->program = program;
     for (struct slot *slot = runner->slots; slot < runner->slots + SLOTS_COUNT; slot++) {
         mu_exec_process_init(&slot->process, exec->loop, on_helper_exit, slot);
         mu_loop_timer_init(&slot->timer, exec->loop, on_deadline, slot);

@@ -17,6 +17,10 @@ struct mu_drill_runner;
 /* 'exec' is borrowed for the life of the runner. */
 struct mu_drill_runner *mu_drill_runner_new(const struct mu_exec_config *exec);
 
+/* The same for another helper, whose absolute path is borrowed too. */
+struct mu_drill_runner *mu_drill_runner_new_for(const struct mu_exec_config *exec,
+                                                const char *program);
+
 /* Returns the reply to 'text' as JSON on the heap. */
 char *mu_drill_runner_reply(struct mu_drill_runner *runner, const char *text);
 

@@ -32,6 +32,7 @@ static const size_t ARENA_SIZE_MAX = MU_SIZE_GIB(4);
 struct mu_drills {
     struct mu_drills_config config;
     struct mu_drill_runner *runner;
+    struct mu_drill_runner *copier; /* Separate, because only root may reach its helper. */
     json_t *table;
     json_t *summary;
     uint64_t version;
@@ -386,6 +387,15 @@ mu_drills_handle_query(struct mu_drills *drills, const struct mu_effect_node_que
     return reply;
 }
 
+char *
+mu_drills_handle_copy(struct mu_drills *drills, const char *text)
+{
+    if (!drills->copier) {
+        drills->copier = mu_drill_runner_new_for(drills->config.exec, MU_COPY_PROGRAM);
+    }
+    return mu_drill_runner_reply(drills->copier, text);
+}
+
 /* ---- Life cycle ----------------------------------------------------------------------- */
 
 struct mu_drills *
@@ -435,6 +445,7 @@ mu_drills_free(struct mu_drills *drills)
         mu_background_stop(&drills->writer);
         mu_background_stop(&drills->scheduled);
         mu_drill_runner_free(drills->runner);
+        mu_drill_runner_free(drills->copier);
         json_decref(drills->table);
         json_decref(drills->summary);
         free(drills);

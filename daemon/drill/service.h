@@ -40,6 +40,9 @@ void mu_drills_on_state_change(struct mu_drills *drills);
 char *mu_drills_handle_query(struct mu_drills *drills, const struct mu_effect_node_query *effect,
                              const struct mu_node_query *query, struct mu_query_relay *relay);
 
+/* Handles the query COPY, and returns the reply on the heap. */
+char *mu_drills_handle_copy(struct mu_drills *drills, const char *text);
+
 /* Handles the query DRILL_RESULTS, and returns the reply on the heap. */
 char *mu_drills_receive_results(struct mu_drills *drills, const char *text);
 

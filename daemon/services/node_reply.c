@@ -115,6 +115,12 @@ drill_results_reply(const struct call *call)
     return mu_drills_receive_results(call->context->drills, call->query.text);
 }
 
+static char *
+copy_reply(const struct call *call)
+{
+    return mu_drills_handle_copy(call->context->drills, call->query.text);
+}
+
 /* Only remote nodes are dismissed. */
 static char *
 dismiss_reply(const struct call *call)

@@ -96,6 +96,8 @@ enum {
     MU_FEATURE_UNPROVEN = 10,
     /* A probe does not replace the presumption that another agent runs a removed resource. */
     MU_FEATURE_LATE_PROBE = 10,
+    /* A member answers the node query COPY. */
+    MU_FEATURE_COPY = 10,
     /* No member asks regexec() for unsafe submatches; see model/pattern.h. */
     MU_FEATURE_SAFE_SUBMATCHES = 10,
     /* Timers follow the token timeout, and stalled or cut-off nodes are awaited; see grace.h. */

@@ -207,7 +207,7 @@ picture_read(struct mu_tool *tool, int64_t timeout_ms,
     r = mu_state_dump_decode(mu_tool_span(reply.data, reply.size), PACKAGE_VERSION, state,
                              ret_coordinator);
     free(reply.data);
-    *ret_state = state;
+    *ret_state = r < 0 ? NULL : state;
     return r;
 }
 

@@ -26,7 +26,6 @@ const struct mu_refused mu_refused_items[] = {
                            "records the result"},
     {"cluster rename",
      "change cluster_name in corosync.conf(5) and the property cluster-name"},
-    {"cluster copy", "use scp"},
     {"cluster diff", "use \"ssh NODE cat FILE | diff FILE -\""},
     {"cluster run", "use ssh"},
     {"cluster geo-init", BOOTH},

@@ -10,7 +10,7 @@
 #include <stddef.h>
 
 struct mu_refused {
-    const char *name;    /* "cluster copy"; a level stands for all in it. */
+    const char *name;    /* "cluster diff"; a level stands for all in it. */
     const char *instead; /* Why, and what to do: a clause without full stop. */
 };
 
