@@ -180,6 +180,8 @@ class Modules(LabTest):
             task("config", "'running' in r.msg", CHECK, absent=["web"], secrets=["HIDDEN\\1"]),
             task("config", "'empty' in r.msg", content="# none\n", exclusive=True, force=True),
             task("protect", "'invalid value' in r.msg", name="vip", check="true --password HIDDEN5"),
+            task("protect", "'are nested' in r.msg", unit="shop", data=["/var/www", "/var/www/html"]),
+            task("protect", "'a block device' in r.msg", unit="shop", data=["/srv/a"], disk="sdb", disk_type="shared"),
             task("node", "'empty' in r.msg", name="", state="standby"),
             task("node", "'deadline' in r.msg", state="online", deadline="1min"),
             keeps("node", name="NODE1", state="online"),

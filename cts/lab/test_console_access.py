@@ -43,6 +43,7 @@ SAMPLES = {
     "unit": "absent", "ip": "10.77.0.99", "check": "http://localhost/", "check-text": "ok",
     "gateway": "auto", "nic": "eth0", "read-ip": "10.77.0.98", "mode": "sync",
     "without-standby": "block", "max-lag": "1MB", "pgdata": "/absent", "units": ["other"], "protect.nodes": "all",
+    "data": ["/absent"], "disk": "/dev/absent", "disk-type": "mirror",
 }
 USAGE_ERROR = 2
 LISTS = ("NAMES", "OPTIONAL_NAMES", "VALUES")

@@ -280,6 +280,20 @@ class Forms(ConsoleTest):
         console.apply("keep the address", "No resource is interrupted")
         self.assertIsNone(self.element("vip"))
 
+    def test_6_protect_data(self):
+        console = self.console
+        console.enter("anna")
+        console.go("resources")
+        console.choose("Protect a service")
+        console.fill("Systemd units", "mariadb apache2")
+        console.fill("Data directories", "/var/lib/mysql /var/www")
+        console.fill("Disk for the data", "a disk")
+        console.wait_text("#protect-command",
+                          "muster protect mariadb apache2 --data /var/lib/mysql --data /var/www --disk 'a disk'")
+        self.assert_marked("Disk for the data", "a disk", "a block device")
+        console.fill("Data directories", "/var/www /var/www/html")
+        self.assert_marked("Data directories", "/var/www /var/www/html", "are nested")
+
     def test_7_one_role(self):
         """What the form does not show, and what the user may not read, is kept."""
         console = self.console

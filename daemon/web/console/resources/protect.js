@@ -10,10 +10,31 @@ import {state} from "../core/state.js";
 import {button, heading, linkButton} from "../core/widgets.js";
 
 const TEXTS = ["ip", "nodes", "gateway", "nic", "name"];
-const UNIT_TEXTS = ["check", "check-text"];
+const UNIT_TEXTS = ["check", "check-text", "disk", "disk-type"];
 const DATABASE_TEXTS = ["read-ip", "mode", "without-standby", "max-lag", "pgdata"];
 
 const isDatabase = values => values.unit?.trim() === "postgresql";
+
+function fieldsOf(values) {
+  const names = [...TEXTS, ...(isDatabase(values) ? DATABASE_TEXTS : UNIT_TEXTS)];
+  return {
+    units: values.unit?.match(/[^\s,]+/g) ?? [],
+    data: isDatabase(values) ? null : values.data?.match(/[^\s,]+/g),
+    ...Object.fromEntries(names.map(name => [name, values[name]?.trim() || null])),
+    stateless: Boolean(values.stateless) && !isDatabase(values),
+  };
+}
+
+const quote = text => /^[\w@:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+
+const commandOf = ({units, ...options}) => ["muster", "protect", ...units,
+  ...Object.entries(options).flatMap(([name, value]) =>
+    value === true ? `--${name}` : [value || []].flat().flatMap(one => [`--${name}`, one]))].map(quote).join(" ");
+
+/* Root cannot log in to the console. */
+const drawCommand = fields => fields.data && el("div", null,
+  el("p", null, "Only root may move data. Run this command on the node that has the data; it shows a preview first."),
+  el("pre", {id: "protect-command", tabindex: 0}, commandOf(fields)));
 
 const describe = answer => answer?.steps?.length > 0 && el("section", {class: "change-section"},
   el("h3", null, "On the nodes"), el("ol", {class: "change-steps"}, answer.steps.map(step => el("li", null, step.text))));
@@ -29,13 +50,10 @@ export default function open() {
   const form = new Form();
 
   const onSubmit = async values => {
-    const names = [...TEXTS, ...(isDatabase(values) ? DATABASE_TEXTS : UNIT_TEXTS)];
-    const stateless = Boolean(values.stateless) && !isDatabase(values);
-    const fields = Object.fromEntries(names.map(name => [name, values[name]?.trim() || null]));
-    const units = values.unit?.match(/[^\s,]+/g) ?? [];
-    const subject = units.join(" ") || fields.ip || fields.name;
+    const fields = fieldsOf(values);
+    const subject = fields.units.join(" ") || fields.ip || fields.name;
     if (!subject) return form.reject("specify a unit, an address, or both", "unit");
-    const result = await propose(`Protect ${subject}`, {do: "protect", units, ...fields, stateless},
+    const result = await propose(`Protect ${subject}`, {do: "protect", ...fields},
       {message: `protect ${subject}`, describe, onRejected: error => form.reject(error.message, fieldOf(error)?.toLowerCase())});
     goAfter(result, "resource", result?.answer?.name);
   };
@@ -45,6 +63,13 @@ export default function open() {
       "absolute path. Use the virtual address, so that another node also tests it. " +
       "Without a check, a service that hangs is not detected."}),
     form.field("check-text", "Expected text", {help: "An HTTP check fails unless the page contains this text."}),
+    form.field("data", "Data directories", {help: "Such as /var/lib/mysql /var/www. They fail over with the service. " +
+      "Other files stay on their node."}),
+    el("div", {class: "job-fields"},
+      form.field("disk", "Disk for the data",
+        {help: "An empty device, such as /dev/vg0/shop. A network file system needs none."}),
+      form.field("disk-type", "Type of disk", {
+        choices: [["", "detect"], ["mirror", "a mirror between two nodes"], ["shared", "shared by the nodes"]]})),
     form.field("stateless", "Stateless", {type: "checkbox",
       help: "Fail over without fencing or a third voter. If the network splits, the service can run on both sides."}),
   ];
@@ -71,7 +96,8 @@ export default function open() {
     el("div", {class: "job-fields"},
       form.field("gateway", "Gateway", {suggestions: ["auto"], help: "The address leaves a node that cannot reach it."}),
       form.field("nic", "Interface", {placeholder: "that of the subnet"}),
-      form.field("name", "Name", {placeholder: "that of the first unit"})));
+      form.field("name", "Name", {placeholder: "that of the first unit"})),
+    drawCommand(fieldsOf(form.values)));
 
   return () => [heading("Protect a service"), el("section", {class: "card job-form"},
     may("new-resource") ? drawForm()

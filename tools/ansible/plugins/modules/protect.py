@@ -36,6 +36,14 @@ options:
     type: bool
     default: false
   force: {type: bool, default: false, description: "Exclude unsuitable nodes, and accept risks."}
+  data:
+    description: The directories that fail over with the service. Run the task as root on one of its nodes.
+    type: list
+    elements: str
+  disk:
+    description: The empty device for I(data), either on each of two nodes (a mirror) or shared by all.
+    type: str
+  disk_type: {type: str, description: "The use of I(disk), C(mirror) or C(shared). By default it is detected."}
   read_ip: {type: str, description: The address of a PostgreSQL standby.}
   mode: {type: str, description: "PostgreSQL's replication, C(sync) or C(async)."}
   without_standby: {type: str, description: Whether writes C(continue) or C(block) without a standby.}
@@ -50,6 +58,14 @@ EXAMPLES = """
     ip: 192.0.2.10
     check: http://192.0.2.10/
   run_once: true
+
+- name: Protect a web application with its files
+  muster.cluster.protect:
+    units: [mariadb, apache2]
+    ip: 192.0.2.11
+    data: [/var/lib/mysql, /var/www]
+    disk: /dev/vg0/shop
+  run_once: true
 """
 
 RETURN = """
@@ -61,7 +77,8 @@ result:
 
 from ansible_collections.muster.cluster.plugins.module_utils.command import MusterModule
 
-VALUES = ("name", "ip", "nic", "gateway", "check_text", "read_ip", "mode", "without_standby", "max_lag", "pgdata")
+VALUES = ("name", "ip", "nic", "gateway", "check_text", "read_ip", "mode", "without_standby", "max_lag", "pgdata",
+          "disk", "disk_type")
 FLAGS = ("stateless", "force")
 
 
@@ -69,13 +86,14 @@ def main() -> None:
     module = MusterModule(
         {"state": {"choices": ["present", "absent"], "default": "present"}, "check": {"no_log": True},
          **{name: {} for name in ("unit", "reason", "timeout", *VALUES)},
-         **{name: {"type": "list", "elements": "str"} for name in ("units", "nodes")},
+         **{name: {"type": "list", "elements": "str"} for name in ("units", "nodes", "data")},
          **{name: {"type": "bool", "default": False} for name in FLAGS}},
         required_if=[("state", "absent", ["name"])])
     check, unit, name = module.take_private("check"), module.params["unit"], module.params["name"]
     if module.params["state"] == "present":
         units = ([unit] if unit else []) + (module.params["units"] or [])
         arguments = ["protect", "--yes", *units, *module.format_options("nodes", *VALUES, *FLAGS)]
+        arguments += [f"--data={directory}" for directory in module.params["data"] or []]
         module.change_cluster(arguments + ([] if check is None else [f"--check={check}"]), is_private=True)
     elif any(one["id"] == name for one in module.require(module.read_status())["resources"]):
         module.change_cluster(["unprotect", "--yes", name, *module.format_options("force")])
