@@ -216,7 +216,7 @@ copy_discard(struct repair *repair)
     if (code || repair->tool->is_dry_run) {
         return code;
     }
-    return copying_report(repair, agent_ask(repair, MU_DRBD_REQUEST_DISCARD, "copying sync"));
+    return copying_report(repair, agent_ask(repair, MU_DRBD_REQUEST_DISCARD, "copying catchup sync"));
 }
 
 /* Limits the takeover to the nodes of the mirror, and makes 'node' its holder. */
@@ -344,7 +344,7 @@ replacement_run(struct repair *repair, bool keeps_disk)
         return code;
     }
     return copying_report(
-        repair, code ? code : mu_mirror_await_state(mirror, repair->node, "copying sync"));
+        repair, code ? code : mu_mirror_await_state(mirror, repair->node, "copying catchup sync"));
 }
 
 static int
