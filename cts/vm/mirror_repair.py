@@ -116,7 +116,8 @@ class Scenarios:
                 self.check_files(self.one)
 
     def setup(self) -> None:
-        assert not re.search(r"secret=\W?[0-9a-f]{32}", self.one.run(PROTECT))
+        output = self.one.run(PROTECT)
+        assert not re.search(r"secret=\W?[0-9a-f]{32}|down for|no longer tolerate", output), output
         expect(self.one.run(PROTECT), "nothing to change")
         self.check_copies()
 
@@ -164,8 +165,9 @@ class Scenarios:
 
     def reinstall(self, name: str) -> None:
         started = self.one.run("systemctl show -p InvocationID shop")
-        self.one.run(f"muster cluster remove {self.standby} --yes --force")
-        self.two.run("muster cluster destroy --yes --force && rm -rf /srv/shop /etc/systemd/system/shop.service.d"
+        self.one.run(f"muster cluster remove {self.standby} --move --yes --force")
+        self.two.wait("! test -e /etc/corosync/corosync.conf")
+        self.two.run("rm -rf /srv/shop /etc/systemd/system/shop.service.d"
                      f" /var/lib/drbd/* && echo {name} >/etc/hostname && hostname {name}")
         self.two.replace_disk()
         self.standby = name

@@ -401,28 +401,43 @@ history_ensure(struct mu_arena *arena, struct mu_status_node *where,
     return &resources[at];
 }
 
-struct mu_snapshot *
-mu_inject_found_running(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
-                        const char *id)
+static struct mu_snapshot *
+success_inject(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
+               const char *id, bool is_promotion)
 {
+    const char *name = is_promotion ? "promote" : "start";
     uint32_t index = mu_config_find_resource(snapshot->config, id);
     const struct mu_config_resource *one = &snapshot->config->resources[index];
     const struct mu_status_resource agent = {
         .id = one->id, .class_name = one->class_name, .provider = one->provider, .type = one->type};
     struct mu_status_node *where;
     struct mu_snapshot *next = snapshot_copy(arena, snapshot, node, &where);
-    const struct mu_status_op start = {
-        .key = {.resource = one->id, .name = "start"},
-        .task = MU_OP_TASK_START,
+    const struct mu_status_op op = {
+        .key = {.resource = one->id, .name = name},
+        .task = is_promotion ? MU_OP_TASK_PROMOTE : MU_OP_TASK_START,
         .call_id = 1,
         .last_change_ms = snapshot->now_ms,
         .transition = -1,
         .digest_all = mu_params_cache_digest(mu_params_cache_new(arena, snapshot), index,
-                                             &snapshot->status->nodes[node], "start", 0),
+                                             &snapshot->status->nodes[node], name, 0),
     };
 
-    mu_status_put_op(arena, history_ensure(arena, where, &agent), &start);
+    mu_status_put_op(arena, history_ensure(arena, where, &agent), &op);
     return next;
+}
+
+struct mu_snapshot *
+mu_inject_found_running(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
+                        const char *id)
+{
+    return success_inject(arena, snapshot, node, id, false);
+}
+
+struct mu_snapshot *
+mu_inject_found_promoted(struct mu_arena *arena, const struct mu_snapshot *snapshot, uint32_t node,
+                         const char *id)
+{
+    return success_inject(arena, snapshot, node, id, true);
 }
 
 struct mu_snapshot *

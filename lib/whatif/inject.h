@@ -57,6 +57,10 @@ struct mu_snapshot *mu_inject_ticket(struct mu_arena *arena, const struct mu_sna
 struct mu_snapshot *mu_inject_found_running(struct mu_arena *arena,
                                             const struct mu_snapshot *snapshot, uint32_t node,
                                             const char *id);
+/* The same in the promoted role. */
+struct mu_snapshot *mu_inject_found_promoted(struct mu_arena *arena,
+                                             const struct mu_snapshot *snapshot, uint32_t node,
+                                             const char *id);
 
 /* An operation that failed. */
 struct mu_inject_failure {

@@ -175,7 +175,7 @@ mu_mirror_check_managed(const struct mu_mirror *mirror)
     if (!code && !mu_field_is_true(json_object_get(status, "cluster"), "quorate")) {
         return mu_tool_fail(
             mirror->tool,
-            "the cluster has no quorum; start the other nodes or, if they are down for good, run \"muster cluster force-start\"");
+            "the cluster has no quorum; start the other nodes or, if they are powered off, run \"muster cluster force-start\"");
     }
     mu_field_foreach(one, status, "resources")
     {

@@ -216,7 +216,8 @@ copy_discard(struct repair *repair)
     if (code || repair->tool->is_dry_run) {
         return code;
     }
-    return copying_report(repair, agent_ask(repair, MU_DRBD_REQUEST_DISCARD, "copying catchup sync"));
+    return copying_report(repair,
+                          agent_ask(repair, MU_DRBD_REQUEST_DISCARD, "copying catchup sync"));
 }
 
 /* Limits the takeover to the nodes of the mirror, and makes 'node' its holder. */
@@ -379,7 +380,7 @@ copy_replace(struct repair *repair)
         return code;
     }
     code = replacement_run(repair, keeps_disk);
-    if (!code) {
+    if (!code && !node_is(repair, "used")) {
         mu_tool_say(repair->tool, "if %s is a new machine, also run \"muster protect --name %s\"",
                     repair->node, repair->name);
     }

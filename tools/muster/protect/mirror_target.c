@@ -14,9 +14,11 @@
 #include "base/array.h"
 #include "doc/doc_query.h"
 #include "model/cib_request.h"
+#include "model/replication_mark.h"
 #include "tools/common/cli/diagnostic.h"
 #include "tools/muster/protect/data.h"
 #include "tools/muster/protect/mirror.h"
+#include "whatif/inject.h"
 
 static const char *
 pin_id_make(const struct mu_mirror *mirror)
@@ -243,11 +245,28 @@ mirror_preview(struct mu_protect *protect)
     return MU_TOOL_OK;
 }
 
+/* The mirror runs before the group is committed. */
 static int
 mirror_predict(struct mu_protect *protect)
 {
-    if (protect->mirror) {
-        mu_mirror_predict_score(protect->mirror, protect->takeover.holder->name, "10000");
+    const struct mu_mirror *mirror = protect->mirror;
+    const struct mu_takeover *takeover = &protect->takeover;
+    struct mu_arena *arena = takeover->arena;
+
+    for (size_t i = 0; mirror && i < takeover->nodes.count; i++) {
+        const struct mu_takeover_node *node = &takeover->nodes.items[i];
+        const uint32_t index = mu_status_find_node(protect->after->status, node->name);
+        const bool is_primary = node == takeover->holder;
+        const struct mu_snapshot *next =
+            mu_inject_cleanup(arena, protect->after, index,
+                              mu_config_find_resource(protect->after->config, mirror->id), true);
+
+        next = is_primary ? mu_inject_found_promoted(arena, next, index, mirror->id)
+                          : mu_inject_found_running(arena, next, index, mirror->id);
+        protect->after = mu_inject_attribute(
+            arena, next, index, mu_text_make(arena, MU_REPLICATION_MARK_STATE "%s", mirror->id),
+            is_primary ? "primary" : "sync");
+        mu_mirror_predict_score(mirror, node->name, "10000");
     }
     return MU_TOOL_OK;
 }
