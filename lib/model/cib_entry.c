@@ -6,13 +6,12 @@
 #include "base/scan.h"
 #include "base/text.h"
 #include "doc/doc_query.h"
+#include "model/hook.h"
 #include "model/names.h"
 #include "model/option.h"
 #include "model/override.h"
 
 enum { KEY_SHIFT = 12 };
-
-#define DRBD_FENCE_PREFIX "drbd-fence-by-"
 
 static const char *
 attribute_get(const struct mu_doc_element *element, const char *name)
@@ -176,7 +175,8 @@ constraint_read(struct mu_cib_entries *entries, const struct mu_doc_element *con
     } else if (mu_scan_has_prefix(entry.name, "cli-")) {
         entry.kind = MU_CIB_ENTRY_OVERRIDE;
         entry.is_active = true;
-    } else if (mu_scan_has_prefix(entry.name, DRBD_FENCE_PREFIX) || bans_promotion(constraint)) {
+    } else if (mu_scan_has_prefix(entry.name, MU_HOOK_DRBD_FENCE_PREFIX) ||
+               bans_promotion(constraint)) {
         entry.kind = MU_CIB_ENTRY_RECORD;
     } else {
         entry.kind = MU_CIB_ENTRY_LOCATION;
@@ -365,7 +365,8 @@ mu_cib_entry_has_agent_name(const struct mu_cib_entry *entry)
     const char *name = entry->name;
 
     return entry->kind == MU_CIB_ENTRY_RECORD &&
-           (mu_scan_has_prefix(name, DRBD_FENCE_PREFIX) || mu_scan_has_prefix(name, "hana_") ||
-            mu_scan_has_prefix(name, "lpa_") || mu_scan_has_prefix(name, "db2hadr_") ||
-            strstr(name, "-data-status") || strstr(name, "_REPL_INFO"));
+           (mu_scan_has_prefix(name, MU_HOOK_DRBD_FENCE_PREFIX) ||
+            mu_scan_has_prefix(name, "hana_") || mu_scan_has_prefix(name, "lpa_") ||
+            mu_scan_has_prefix(name, "db2hadr_") || strstr(name, "-data-status") ||
+            strstr(name, "_REPL_INFO"));
 }

@@ -9,6 +9,9 @@
 
 #include "base/arena.h"
 
+/* The start of the ID of the constraint with which LINBIT's handler bans an outdated copy. */
+#define MU_HOOK_DRBD_FENCE_PREFIX "drbd-fence-by-"
+
 #define MU_HOOK_DIRECTORY "/usr/sbin/"
 #define MU_HOOK_REMEDY \
     "install muster-pacemaker-compat on each node, or run \"make install-names\" there"

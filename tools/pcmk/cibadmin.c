@@ -8,21 +8,24 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/scan.h"
 #include "base/text.h"
 #include "client/act_as.h"
 #include "doc/doc_patch.h"
 #include "doc/doc_path.h"
 #include "model/cib_pacemaker3.h"
 #include "model/cib_schema.h"
+#include "model/hook.h"
 #include "model/names.h"
 #include "tools/common/cli/output.h"
+#include "tools/common/client/snapshot.h"
 #include "tools/common/config/cib_file.h"
 #include "tools/common/config/xml.h"
 #include "tools/pcmk/cib_xml.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/pending.h"
 
-enum { SCORE = 1000 };
+enum { SCORE = 1000, FENCING_WAIT_MS = 7 * 24 * 3600 * 1000 };
 
 /* In the order of enum mu_cib_request_kind. */
 static const char request_letters[] = "CMRDPEBu";
@@ -413,6 +416,12 @@ change(struct mu_tool *tool, struct call *call)
     if (!tool->file &&
         (strchr("uB", call->what) || (call->what == 'D' && status_delete(tool, request, &code)))) {
         return code;
+    }
+    /* DRBD calls its handler only once, and a refusal would leave its writes frozen. */
+    if (!tool->file && call->what == 'C' && request->input &&
+        mu_scan_has_prefix(mu_doc_get_or(mu_doc_root(request->input), "id", ""),
+                           MU_HOOK_DRBD_FENCE_PREFIX)) {
+        mu_snapshot_await_fencing(tool, FENCING_WAIT_MS);
     }
     outcome = mu_pcmk_xml_apply_request(tool, request);
     code = call_failure_report(tool, request_names[request->kind], outcome);

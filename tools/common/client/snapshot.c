@@ -4,6 +4,7 @@
 #include "tools/common/client/snapshot.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,6 +15,7 @@
 #include "replica/earlier.h"
 #include "replica/state_dump.h"
 #include "review/outcome.h"
+#include "sys/clock.h"
 #include "tools/common/cli/tool_past.h"
 #include "tools/common/client/client.h"
 #include "tools/common/config/cib_edit.h"
@@ -282,6 +284,30 @@ mu_snapshot_find_refusal(struct mu_tool *tool, struct mu_span configuration)
         return NULL;
     }
     return mu_arena_strdup(&tool->arena, err.text);
+}
+
+void
+mu_snapshot_await_fencing(const struct mu_tool *tool, int64_t timeout_ms)
+{
+    enum { POLL_MS = 500, SCRATCH_SIZE = 1 << 30 };
+    const int64_t until_ms = mu_clock_now().ms + timeout_ms;
+    struct mu_tool scratch = *tool;
+    bool is_blocked = false;
+
+    do {
+        struct mu_errbuf err = {0};
+        struct mu_state *state;
+        uint32_t coordinator;
+
+        (void)poll(NULL, 0, is_blocked ? POLL_MS : 0);
+        mu_arena_init(&scratch.arena, SCRATCH_SIZE);
+        /* A restart of the daemon does not end the wait. */
+        if (picture_read(&scratch, TIMEOUT_MS, &state, &coordinator) >= 0) {
+            is_blocked = state->is_quorate && !mu_apply_are_others_down(state) &&
+                         mu_apply_may_change(state, "the configuration", &err) < 0;
+        }
+        mu_arena_done(&scratch.arena);
+    } while (is_blocked && mu_clock_now().ms < until_ms);
 }
 
 int

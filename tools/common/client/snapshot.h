@@ -67,6 +67,9 @@ MU_NODISCARD int mu_snapshot_get_outcome(struct mu_tool *tool, const struct mu_d
  * new <configuration>. Returns null unless that is certain. */
 const char *mu_snapshot_find_refusal(struct mu_tool *tool, struct mu_span configuration);
 
+/* Waits while a partition with quorum refuses changes because a lost node is not fenced yet. */
+void mu_snapshot_await_fencing(const struct mu_tool *tool, int64_t timeout_ms);
+
 /* Plans for 'snapshot', with reasons; 'before' is the <cib> that was in force
  * before. It is read only when parameters were changed. */
 const struct mu_plan *mu_snapshot_plan_change(struct mu_tool *tool,
