@@ -479,6 +479,66 @@ START_TEST(a_replica_must_catch_up)
 }
 END_TEST
 
+#define PINNED "location home dbs role=Promoted inf: n1\n"
+
+static const struct {
+    const char *configuration;
+    const char *scores[2];
+    const char *standby_state; /* Null: the agent reports nothing. */
+    const char *primary_problem;
+    const char *only_copy; /* Null: both are current. */
+} mirrors[] = {
+    {DATABASE("linbit:drbd"), {"10000", "10000"}, NULL, NULL, NULL},
+    {DATABASE("linbit:drbd"), {"10000", "10"}, NULL, NULL, "n1"},
+    {DATABASE("linbit:drbd"), {"10000", "1000"}, NULL, NULL, "n1"},
+    {DATABASE("linbit:drbd"), {"10000", NULL}, NULL, NULL, "n1"},
+    {DATABASE("linbit:drbd") PINNED, {"10", "10000"}, NULL, NULL, "n2"},
+    {DATABASE(
+         "linbit:drbd") "location drbd-fence-by-handler-r0-dbs dbs rule role=Promoted -inf: #uname ne n1\n",
+     {"10000", "10000"},
+     NULL,
+     NULL,
+     "n1"},
+    {DATABASE("muster:drbd"), {"10000", "10000"}, "sync", NULL, NULL},
+    {DATABASE("muster:drbd"), {"10000", "-INFINITY"}, "failed", NULL, "n1"},
+    {DATABASE("muster:drbd") PINNED, {"10", "10000"}, "sync", "no disk", "n2"},
+    {DATABASE("any:Agent"), {"100", "10"}, "copying", NULL, "n1"},
+};
+
+START_TEST(the_only_current_copy_must_stay)
+{
+    cluster_start(2, mirrors[_i].configuration);
+    if (mirrors[_i].standby_state) {
+        attributes_set("replication-state-db", "primary", mirrors[_i].standby_state, NULL);
+        attributes_set("replication-problem-db", mirrors[_i].primary_problem, NULL, NULL);
+    }
+    scores_set(mirrors[_i].scores[0], mirrors[_i].scores[1], NULL);
+    ck_assert_uint_eq(tolerance(), mirrors[_i].only_copy ? 0 : 1);
+    input.nodes_count = 1;
+    for (unsigned i = 0; i < 2; i++, input.nodes++) {
+        const bool must_stay = mu_text_equal_or_null(*input.nodes, mirrors[_i].only_copy);
+
+        ck_assert_int_eq(
+            mu_replication_check_drain(&arena, input.snapshot, *input.nodes).is_temporary,
+            must_stay);
+        if (must_stay) {
+            assert_contains(mu_update_plan_next_batch(&arena, &input).obstacle,
+                            "has not caught up");
+        }
+    }
+}
+END_TEST
+
+START_TEST(a_third_drbd_node_can_be_unknown)
+{
+    cluster_start(3, DATABASE("linbit:drbd"));
+    scores_set("10000", "1000", NULL);
+    ck_assert_ptr_null(mu_replication_check_drain(&arena, input.snapshot, "n1").harm);
+    scores_set("10000", "10000", "10000");
+    ck_assert_ptr_null(strchr(course(), '!'));
+}
+END_TEST
+
 START_TEST(no_replica_leaves_during_an_election)
 {
     cluster_start(2, DATABASE("heartbeat:pgsql"));
@@ -902,6 +962,9 @@ main(void)
     tcase_add_test(tcase, a_resource_in_a_guest_restarts_with_the_guest);
     tcase_add_test(tcase, no_replica_leaves_during_an_election);
     tcase_add_test(tcase, the_command_waits_for_the_next_synchronous_standby);
+    tcase_add_loop_test(tcase, the_only_current_copy_must_stay, 0,
+                        sizeof(mirrors) / sizeof(mirrors[0]));
+    tcase_add_test(tcase, a_third_drbd_node_can_be_unknown);
     tcase_add_loop_test(tcase, a_replica_must_catch_up, 0, sizeof(agents) / sizeof(agents[0]));
     tcase_add_loop_test(tcase, an_assumed_downtime_is_marked, 0, 3);
     tcase_add_test(tcase, a_crash_on_an_updated_node_is_a_failure);

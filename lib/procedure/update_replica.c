@@ -13,8 +13,6 @@
 #include "whatif/inject.h"
 
 enum {
-    DRBD_UP_TO_DATE_POSITION = 3, /* In the parameter adjust_master_score. */
-    DRBD_UP_TO_DATE_DEFAULT = 1000,
     PAF_CONNECTED_MIN = 2, /* The agent gives 1 to a former primary that has only started. */
 };
 
@@ -185,28 +183,6 @@ mu_update_replica_awaits_sync(const struct mu_update_replicas *replicas,
     return true;
 }
 
-/* The target of a resynchronization has a positive score too. A node that is diskless on purpose
- * has one point less than a node with a disk. */
-static int64_t
-drbd_score_min(const struct mu_update_replicas *replicas, const struct mu_plan_placement *place)
-{
-    const struct mu_params_context context = params_context_make(replicas, place);
-    const char *text = mu_params_lookup_param(&context, "adjust_master_score");
-    size_t length = 0;
-    int32_t score;
-
-    for (unsigned i = 0; text && i < DRBD_UP_TO_DATE_POSITION; i++) {
-        text += length;
-        text += strspn(text, " ");
-        length = strcspn(text, " ");
-    }
-    if (length == 0 ||
-        mu_text_parse_score(mu_arena_strndup(replicas->arena, text, length), &score) != 0) {
-        score = DRBD_UP_TO_DATE_DEFAULT;
-    }
-    return score > 1 ? score - 1 : 1;
-}
-
 const char *
 mu_update_replica_lag_evidence(const struct mu_update_replicas *replicas,
                                const struct mu_plan_placement *place)
@@ -224,18 +200,16 @@ mu_update_replica_lag_evidence(const struct mu_update_replicas *replicas,
         return reported.is_outage ? "it acknowledges no writes"
                                   : mu_replication_find_obstacle(replicas->arena, &reported);
     }
-    if (!primary || has_agent_type(replicas, place, "mariadb")) {
+    if (!primary || place->role == MU_ROLE_PROMOTED || has_agent_type(replicas, place, "mariadb")) {
         return NULL;
     }
-    if (has_agent_type(replicas, place, "drbd")) {
-        needed = drbd_score_min(replicas, place);
-    } else if (place->role == MU_ROLE_PROMOTED) {
-        return NULL;
-    } else if (has_agent_type(replicas, place, "pgsql")) {
+    if (has_agent_type(replicas, place, "pgsql")) {
         return pgsql_lag_evidence(replicas, place);
-    } else if (has_agent_type(replicas, place, "galera")) {
+    }
+    if (has_agent_type(replicas, place, "galera")) {
         return "it has not been promoted, so it has not joined the Galera cluster";
-    } else if (has_agent_type(replicas, place, "pgsqlms")) {
+    }
+    if (has_agent_type(replicas, place, "pgsqlms")) {
         needed = PAF_CONNECTED_MIN;
     }
     if (mu_update_replica_score(replicas, place) >= needed ||

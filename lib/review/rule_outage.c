@@ -155,6 +155,16 @@ mu_rule_check_no_writes(struct mu_review *review)
 
             mu_rule_report(review, one->id, message)->remedies.advice =
                 "bring another standby online";
+        } else if (one->is_promoted &&
+                   mu_replication_lacks_data(&list, outcome->after, mu_outcome_get_plan(outcome),
+                                             one->id) &&
+                   !mu_replication_lacks_data(&list, outcome->before,
+                                              mu_rule_get_former_plan(review), one->id)) {
+            const char *message =
+                mu_text_make(arena, "the only current copy of resource \"%s\" would stop", one->id);
+
+            mu_rule_report(review, one->id, message)->remedies.advice =
+                "wait until \"muster status\" shows a second current copy";
         }
     }
 }

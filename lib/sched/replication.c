@@ -8,6 +8,7 @@
 #include "model/params.h"
 #include "model/replication_mark.h"
 #include "sched/intent.h"
+#include "sched/linbit.h"
 #include "sched/sched.h"
 
 static const char *const STATE_NAMES[] = {
@@ -108,15 +109,76 @@ state_read(const struct reader *reader, const struct mu_plan_placement *place)
     return MU_REPLICATION_UNKNOWN;
 }
 
-static bool
-has_positive_score(const struct reader *reader, const struct mu_plan_placement *place)
+static int32_t
+score_read(const struct reader *reader, const struct mu_plan_placement *place)
 {
     const struct mu_params_context context = context_make(reader, place);
     const char *text = mu_params_node_attribute(
         &context, mu_text_make(reader->arena, "master-%s", place->resource), NULL);
     int32_t score;
 
-    return text && mu_text_parse_score(text, &score) == 0 && score > 0;
+    return text && mu_text_parse_score(text, &score) == 0 ? score : 0;
+}
+
+static void
+linbit_infer(const struct reader *reader, struct mu_replication *one)
+{
+    struct mu_linbit_instance instance = {.context = context_make(reader, one->place),
+                                          .score = score_read(reader, one->place),
+                                          .is_promoted = one->place->role == MU_ROLE_PROMOTED};
+    bool has_scores = false;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < reader->plan->before_count; i++) {
+        const struct mu_plan_placement *peer = &reader->plan->before[i];
+
+        if (peer->primitive != one->place->primitive) {
+            continue;
+        }
+        count++;
+        if (is_active(reader, peer)) {
+            instance.has_primary |= peer->role == MU_ROLE_PROMOTED;
+            has_scores |= score_read(reader, peer) > 0;
+        }
+    }
+    /* The administrator can turn the scores off, and promote by a constraint. */
+    if (instance.has_primary && !has_scores) {
+        return;
+    }
+    instance.is_pair = count <= 2;
+    one->problem = mu_linbit_find_problem(reader->arena, &instance);
+    one->is_promotable = one->has_data = !one->problem;
+    if (one->place->is_failed) {
+        one->state = MU_REPLICATION_FAILED;
+    } else if (instance.is_promoted) {
+        one->state = MU_REPLICATION_PRIMARY;
+    } else {
+        one->state = one->problem ? MU_REPLICATION_UNKNOWN : MU_REPLICATION_SYNC;
+    }
+}
+
+static bool
+has_better_peer(const struct reader *reader, const struct mu_replication *one, int32_t score)
+{
+    return MU_ANY(peer, reader->plan->before, reader->plan->before_count,
+                  peer->primitive == one->place->primitive && is_active(reader, peer) &&
+                      score_read(reader, peer) > score);
+}
+
+/* The primary of a mirror survives the failure of its disk by using the standby's. Its agent then
+ * reports a problem and prefers the standby, but stickiness can keep the role in place. */
+static void
+report_read(const struct reader *reader, struct mu_replication *one)
+{
+    const int32_t score = score_read(reader, one->place);
+
+    one->problem = text_read(reader, one->place, MU_REPLICATION_MARK_PROBLEM);
+    one->is_promotable = score > 0;
+    if (one->place->role == MU_ROLE_PROMOTED) {
+        one->has_data = !one->problem || !has_better_peer(reader, one, score);
+    } else {
+        one->has_data = one->is_promotable && one->state != MU_REPLICATION_COPYING;
+    }
 }
 
 static void
@@ -125,7 +187,6 @@ replica_classify(const struct reader *reader, struct mu_replication *one)
     const enum mu_replication_state state = one->state;
 
     one->is_promoted = one->place->role == MU_ROLE_PROMOTED;
-    one->is_promotable = has_positive_score(reader, one->place);
     one->is_current = one->is_promoted
                           ? state == MU_REPLICATION_PRIMARY
                           : state == MU_REPLICATION_SYNC || state == MU_REPLICATION_ASYNC;
@@ -149,9 +210,15 @@ mu_replication_read(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     struct mu_replication one = {.place = place};
     int64_t required;
 
-    if (is_active(&reader, place) &&
-        mu_params_is_promotable(snapshot->config, place->primitive, snapshot->now_ms)) {
-        one.state = state_read(&reader, place);
+    if (!is_active(&reader, place) ||
+        !mu_params_is_promotable(snapshot->config, place->primitive, snapshot->now_ms)) {
+        return one;
+    }
+    one.state = state_read(&reader, place);
+    if (one.state != MU_REPLICATION_NONE) {
+        report_read(&reader, &one);
+    } else if (mu_linbit_is_agent(&snapshot->config->resources[place->primitive])) {
+        linbit_infer(&reader, &one);
     }
     if (one.state == MU_REPLICATION_NONE) {
         return one;
@@ -166,7 +233,6 @@ mu_replication_read(struct mu_arena *arena, const struct mu_snapshot *snapshot,
             : number_parse(text_read(&reader, place, MU_REPLICATION_MARK_LAG), INT64_MAX);
     one.progress = number_parse(text_read(&reader, place, MU_REPLICATION_MARK_PROGRESS), 100);
     one.required = required > 0 ? (uint32_t)required : 0;
-    one.problem = text_read(&reader, place, MU_REPLICATION_MARK_PROBLEM);
     one.notice = text_read(&reader, place, MU_REPLICATION_MARK_NOTICE);
     replica_classify(&reader, &one);
     return one;
@@ -186,7 +252,9 @@ mu_replication_list(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 {
     mu_replications list = {0};
 
-    if (!MU_ANY(node, snapshot->status->nodes, snapshot->status->nodes_count, has_report(node))) {
+    if (!MU_ANY(node, snapshot->status->nodes, snapshot->status->nodes_count, has_report(node)) &&
+        !MU_ANY(one, snapshot->config->resources, snapshot->config->resources_count,
+                mu_linbit_is_agent(one))) {
         return list;
     }
     plan = plan ? plan : mu_sched_plan(arena, snapshot, MU_SCHED_STATE);
@@ -215,6 +283,35 @@ mu_replication_is_blocked(const mu_replications *list, uint32_t primitive)
                   one->place->primitive == primitive && one->is_outage) &&
            !MU_ANY(one, list->items, list->count,
                    one->place->primitive == primitive && one->is_promoted && !one->is_outage);
+}
+
+static bool
+is_without_data(const mu_replications *list, const char *id, const char *node)
+{
+    return MU_ANY(one, list->items, list->count,
+                  !one->has_data && mu_text_equal(one->id, id) && mu_text_equal(one->node, node));
+}
+
+bool
+mu_replication_lacks_data(const mu_replications *list, const struct mu_snapshot *snapshot,
+                          const struct mu_plan *plan, const char *id)
+{
+    const uint32_t primitive = mu_config_find_resource(snapshot->config, id);
+    bool has_primary = false;
+
+    for (uint32_t i = 0; list->count > 0 && i < plan->after_count; i++) {
+        const struct mu_plan_placement *place = &plan->after[i];
+
+        if (place->primitive != primitive || place->node == MU_PLAN_NONE ||
+            place->role < MU_ROLE_STARTED) {
+            continue;
+        }
+        if (!is_without_data(list, id, snapshot->status->nodes[place->node].name)) {
+            return false;
+        }
+        has_primary |= place->role == MU_ROLE_PROMOTED;
+    }
+    return has_primary;
 }
 
 static bool
@@ -275,6 +372,9 @@ mu_replication_describe(struct mu_arena *arena, const struct mu_replication *rep
 const char *
 mu_replication_find_obstacle(struct mu_arena *arena, const struct mu_replication *replica)
 {
+    if (replica->is_promoted && !replica->has_data) {
+        return "the primary depends on the copy of a standby";
+    }
     if (replica->state == MU_REPLICATION_NONE || replica->is_promoted ||
         (replica->is_healthy && replica->is_promotable)) {
         return NULL;
@@ -307,7 +407,7 @@ clone_drain_check(const struct reader *reader, const mu_replications *list,
         }
         placed++;
         current += one && one->is_current;
-        has_successor |= one && (one->is_promoted || (one->is_current && one->is_promotable));
+        has_successor |= one && one->has_data && (one->is_promoted || one->is_current);
         if (obstacle) {
             cause = mu_text_make(reader->arena, "on node \"%s\", %s", one->node, obstacle);
         }

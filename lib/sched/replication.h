@@ -40,7 +40,8 @@ struct mu_replication {
     const char *problem; /* Or null. */
     const char *notice;  /* Or null. */
     bool is_promoted;
-    bool is_promotable; /* Its promotion score is positive. */
+    bool is_promotable; /* Its promotion score is positive, and linbit.h has no objection. */
+    bool has_data;      /* Its own copy could serve without the other instances. */
     bool is_current;    /* The state is primary if it is promoted, and else sync or async. */
     bool is_healthy;    /* It is current, and has no problem. */
     bool is_rejoining;  /* A standby that is expected to become current by itself. */
@@ -67,6 +68,11 @@ const struct mu_replication *mu_replication_find(const mu_replications *list, ui
 /* Returns whether the primitive is promoted, and no promoted instance acknowledges writes. */
 bool mu_replication_is_blocked(const mu_replications *list, uint32_t primitive);
 
+/* Returns whether 'plan' has a primary of the primitive 'id', but no instance that has_data.
+ * 'snapshot' is the input of the plan, and 'list' can be older. */
+bool mu_replication_lacks_data(const mu_replications *list, const struct mu_snapshot *snapshot,
+                               const struct mu_plan *plan, const char *id);
+
 /* Returns whether an instance on 'node', or another instance of its primitive, is_copying. */
 bool mu_replication_has_copy(const mu_replications *list, uint32_t node);
 
@@ -75,7 +81,7 @@ const char *mu_replication_state_name(enum mu_replication_state state);
 /* Returns the state with its figures, such as "standby, sync, lag 0 B". */
 const char *mu_replication_describe(struct mu_arena *arena, const struct mu_replication *replica);
 
-/* Returns why a standby should not take over now, or null. The text has no figure and no text of
+/* Returns why an instance cannot take over now, or null. The text has no figure and no text of
  * the agent, so it can be stored. */
 const char *mu_replication_find_obstacle(struct mu_arena *arena,
                                          const struct mu_replication *replica);

@@ -982,6 +982,17 @@ lacks_standbys(const struct trial *trial, uint32_t primitive)
     return strict && count <= strict->required;
 }
 
+static bool
+lacks_data(const struct trial *trial, uint32_t primitive)
+{
+    const mu_replications replicas =
+        mu_replication_list(trial->arena, trial->audit->snapshot, trial->audit->plan);
+
+    return replicas.count > 0 && trial->plan &&
+           mu_replication_lacks_data(&replicas, trial->snapshot, trial->plan,
+                                     trial->snapshot->config->resources[primitive].id);
+}
+
 static void
 part_compare(struct trial *trial, uint32_t primitive)
 {
@@ -997,6 +1008,8 @@ part_compare(struct trial *trial, uint32_t primitive)
     } else if (has < had && old->promoted[primitive] > 0 && lacks_standbys(trial, primitive)) {
         loss_add(trial, MU_AUDIT_LOST, primitive,
                  "the primary has too few standbys to acknowledge writes");
+    } else if (has < had && old->promoted[primitive] > 0 && lacks_data(trial, primitive)) {
+        loss_add(trial, MU_AUDIT_LOST, primitive, "no current copy of its data remains");
     } else if (has < had) {
         loss_add(
             trial, MU_AUDIT_DEGRADED, primitive,

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "crm/edit.h"
 #include "procedure/update_replica.h"
 #include "sched/intent.h"
@@ -274,6 +275,18 @@ remains(struct mu_tool *tool, const struct place *place)
                         place->from ? place->from : place->node, tool->program, place->resource);
 }
 
+/* Returns whether 'resource' can run only beside the promoted instance of 'primitive'. */
+static bool
+needs_primary(const struct mu_config *config, uint32_t resource, uint32_t primitive)
+{
+    return MU_ANY(one, config->colocations, config->colocations_count,
+                  one->dependent != MU_CONFIG_NONE && one->primary_role == MU_ROLE_PROMOTED &&
+                      one->score >= MU_SCORE_INFINITY && !one->node_attribute &&
+                      one->primary == mu_config_outermost(config, primitive) &&
+                      mu_config_outermost(config, one->dependent) ==
+                          mu_config_outermost(config, resource));
+}
+
 /* A constraint on the promoted role outweighs a finite score with which the agent objects. */
 static int
 score_check(struct mu_tool *tool, const struct mu_forecast *forecast, const struct place *place)
@@ -286,11 +299,16 @@ score_check(struct mu_tool *tool, const struct mu_forecast *forecast, const stru
         const struct mu_plan_placement *one = &now.plan->before[i];
         struct mu_replication replica;
         int32_t score;
+        bool is_own;
 
         if (!mu_update_replica_is_replica(&now, one) || one->role == MU_ROLE_PROMOTED ||
-            !mu_config_is_descendant(snapshot->config, one->primitive, resource) ||
             strcmp(snapshot->status->nodes[mu_update_replica_host(&now, one->node)].name,
                    place->node) != 0) {
+            continue;
+        }
+        is_own = mu_config_is_descendant(snapshot->config, one->primitive, resource);
+        if (!is_own && (resource == MU_CONFIG_NONE ||
+                        !needs_primary(snapshot->config, resource, one->primitive))) {
             continue;
         }
         replica = mu_replication_read(now.arena, snapshot, now.plan, one);
@@ -298,14 +316,14 @@ score_check(struct mu_tool *tool, const struct mu_forecast *forecast, const stru
             return mu_tool_fail(tool,
                                 "cannot promote resource \"%s\" on node \"%s\": the instance is not "
                                 "current (%s); %s",
-                                place->resource, place->node,
+                                is_own ? place->resource : replica.id, place->node,
                                 mu_replication_describe(now.arena, &replica),
                                 replica.problem ? replica.problem
                                                 : "try again when \"muster status\" shows that it "
                                                   "has caught up");
         }
         score = mu_update_replica_score(&now, one);
-        if (score < 0 && score > -MU_SCORE_INFINITY) {
+        if (is_own && score < 0 && score > -MU_SCORE_INFINITY) {
             return mu_diagnostic_refuse(
                 tool,
                 mu_text_make(&tool->arena,
