@@ -244,16 +244,29 @@ source_check(const struct agent *agent, int failure)
     return OCF_SUCCESS;
 }
 
-/* Level 10 asks whether this node could start the resource. */
+static int
+absence_report(const struct agent *agent, int code)
+{
+    return exit_reason_print(code, "block device %s not found; attach it to this node",
+                             agent->device);
+}
+
+/* Level 10 asks whether this node could start the resource. A device with a path can be a mirror
+ * that has yet to start. */
 static int
 validate(const struct agent *agent)
 {
     const int rc = parameters_check(agent);
 
-    return rc == OCF_SUCCESS && agent->source &&
-                   mu_text_equal(variable_get("OCF_CHECK_LEVEL", ""), "10")
-               ? source_check(agent, OCF_ERR_INSTALLED)
-               : rc;
+    if (rc != OCF_SUCCESS || !mu_text_equal(variable_get("OCF_CHECK_LEVEL", ""), "10")) {
+        return rc;
+    }
+    if (!agent->device) {
+        return source_check(agent, OCF_ERR_INSTALLED);
+    }
+    return uuid_get(agent->device) && !device_find(agent).path
+               ? absence_report(agent, OCF_ERR_INSTALLED)
+               : OCF_SUCCESS;
 }
 
 static int
@@ -277,8 +290,7 @@ root_mount(const struct agent *agent)
     int rc;
 
     if (!device.path) {
-        return exit_reason_print(
-            OCF_ERR_GENERIC, "block device %s not found; attach it to this node", agent->device);
+        return absence_report(agent, OCF_ERR_GENERIC);
     }
     if (agent->root_mount) {
         return agent->root_mount->device == device.number

@@ -63,7 +63,7 @@ class Volume(LabTest):
 
     def call(self, action, code=0, node="node1", **params):
         params = {"device": self.device, "directories": f"{WWW} {DB}", **params}
-        done = self.lab.run(node, "env", "OCF_RESOURCE_INSTANCE=files",
+        done = self.lab.run(node, "env", "OCF_RESOURCE_INSTANCE=files", "OCF_CHECK_LEVEL=10",
                             *(f"OCF_RESKEY_{name}={value}" for name, value in params.items()),
                             AGENT, action, check=False)
         self.assertEqual(done.returncode, code, f"{action} {params}: {done.stderr}")
@@ -124,6 +124,11 @@ class Volume(LabTest):
                 self.launch(f"{fault}; exec {IDLE}")
                 self.call("monitor", code)
                 self.stop()
+
+    def test_validation_finds_missing_storage(self):
+        self.call("validate-all", device=f"UUID={self.uuid}")
+        self.call("validate-all", 5, device=f"UUID={uuid.uuid4()}")
+        self.call("validate-all", 5, device="", source="nas:/export")
 
     def test_bad_input_fails_only_the_start(self):
         for code, params in ((1, {"device": "/dev/missing"}), (1, {"directories": "/run/site/new"}),
