@@ -185,6 +185,13 @@ is_bound(const struct agent *agent, const char *directory)
            origin.device == target.device && origin.inode == target.inode;
 }
 
+static bool
+contains_other(const struct agent *agent, const char *path)
+{
+    return MU_ANY(other, agent->directories.items, agent->directories.count,
+                  *other != path && is_below(*other, path));
+}
+
 static int
 parameters_check(const struct agent *agent)
 {
@@ -213,15 +220,20 @@ parameters_check(const struct agent *agent)
                 "invalid directory \"%s\": expected an absolute path without \".\", \"..\" or extra slashes",
                 path);
         }
-        if (is_below(agent->root, path) ||
-            MU_ANY(other, agent->directories.items, agent->directories.count,
-                   *other != path && is_below(*other, path))) {
+        if (is_below(agent->root, path) || contains_other(agent, path)) {
             return exit_reason_print(
                 OCF_ERR_CONFIGURED,
                 "invalid directory \"%s\": it contains another mount point of the volume", path);
         }
     }
     return OCF_SUCCESS;
+}
+
+static bool
+is_source(const struct agent *agent, mu_mounts all, dev_t device)
+{
+    return MU_ANY(one, all.items, all.count,
+                  one->device == device && mu_text_equal(one->source, agent->source));
 }
 
 static int
@@ -234,8 +246,7 @@ source_check(const struct agent *agent, int failure)
             mu_mounts_locate(AT_FDCWD, mu_text_make(agent->arena, "%s/.", path)).device;
         const mu_mounts all = mu_mounts_read(agent->arena, AT_FDCWD, "/proc/self/mountinfo");
 
-        if (!MU_ANY(one, all.items, all.count,
-                    one->device == device && mu_text_equal(one->source, agent->source))) {
+        if (!is_source(agent, all, device)) {
             return exit_reason_print(
                 failure, "directory %s is not on %s; mount that file system on this node", path,
                 agent->source);

@@ -42,6 +42,8 @@ static const struct stage {
     {SIGKILL, .wait_ms = 1000, .detaches = true},
 };
 
+typedef MU_VEC(uint64_t) namespaces;
+
 struct work {
     const struct mu_release *release;
     struct mu_arena *arena; /* Reset at each poll. */
@@ -123,12 +125,18 @@ process_signal(const struct work *work, int process_fd, pid_t pid)
     (void)syscall(SYS_pidfd_send_signal, process_fd, work->stage->signal, NULL, 0);
 }
 
+static bool
+is_cleared(namespaces cleared, uint64_t space)
+{
+    return MU_ANY(one, cleared.items, cleared.count, *one == space);
+}
+
 static void
 processes_evict(const struct work *work, dev_t device)
 {
     const struct mu_holder_query query = {device, mounts_list(work, device), work->stage != STAGES};
     const uint64_t own = mu_mounts_locate(work->proc_fd, "self/ns/mnt").inode;
-    MU_VEC(uint64_t) cleared = {0};
+    namespaces cleared = {0};
     DIR *list = opendir("/proc");
 
     if (!list) {
@@ -145,7 +153,7 @@ processes_evict(const struct work *work, dev_t device)
         }
         space = mu_mounts_locate(fd, "ns/mnt").inode;
         is_foreign = space != 0 && space != own;
-        if (is_foreign && !MU_ANY(one, cleared.items, cleared.count, *one == space)) {
+        if (is_foreign && !is_cleared(cleared, space)) {
             *mu_vec_add(work->arena, &cleared) = space;
             namespace_clear(work, device, fd);
         }
