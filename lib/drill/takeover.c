@@ -445,14 +445,12 @@ mu_takeover_review_facts(struct mu_takeover *takeover)
 
 void
 mu_takeover_review_inventory(struct mu_takeover *takeover, struct mu_takeover_node *node,
-                             const struct mu_takeover_unit *unit, json_t *inventory,
-                             json_t *reference, struct mu_drill_site site)
+                             json_t *inventory, json_t *reference, struct mu_drill_site site)
 {
     const json_t *checks;
     json_t *result;
 
     site.node = node->name;
-    site.is_active = mu_takeover_is_running(unit, node);
     for (size_t i = 0; i < json_array_size(takeover->directories); i++) {
         *mu_vec_add(takeover->arena, &site.mounts) =
             json_string_value(json_array_get(takeover->directories, i));

@@ -97,10 +97,9 @@ bool mu_takeover_is_essential_unit(const char *unit);
 void mu_takeover_review_facts(struct mu_takeover *takeover);
 
 /* Compares the drill inventory of 'node' with 'reference', the holder's, which may be null.
- * 'site' has the settings of the group. */
+ * 'site' has the settings of the group, and whether the unit is active. */
 void mu_takeover_review_inventory(struct mu_takeover *takeover, struct mu_takeover_node *node,
-                                  const struct mu_takeover_unit *unit, json_t *inventory,
-                                  json_t *reference, struct mu_drill_site site);
+                                  json_t *inventory, json_t *reference, struct mu_drill_site site);
 
 /* Names the local data that the service of the group 'name' writes. */
 void mu_takeover_review_data(struct mu_takeover *takeover, const char *name, json_t *reference,

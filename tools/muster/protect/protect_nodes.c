@@ -363,8 +363,8 @@ mu_protect_compare_nodes(struct mu_protect *protect, const struct mu_takeover_un
     json_t *task = task_make(protect, NULL, unit);
     const char *accepted =
         mu_edit_get(protect->edit->doc, protect->name, MU_EDIT_META, "drill-accept");
-    const struct mu_drill_site site = {.accepted = accepted ? accepted : "",
-                                       .is_stateless = protect->is_stateless};
+    struct mu_drill_site site = {.accepted = accepted ? accepted : "",
+                                 .is_stateless = protect->is_stateless};
     json_t *reference = NULL;
     int code;
 
@@ -388,7 +388,8 @@ mu_protect_compare_nodes(struct mu_protect *protect, const struct mu_takeover_un
                                     "cannot examine node \"%s\": %s; try again, or use --force",
                                     node->name, mu_field_text(reply, "error"));
         } else if (reply && is_in_scope(takeover, compared, node)) {
-            mu_takeover_review_inventory(takeover, node, unit, json_object_get(reply, "inventory"),
+            site.is_active = mu_takeover_is_running(unit, node);
+            mu_takeover_review_inventory(takeover, node, json_object_get(reply, "inventory"),
                                          reference, site);
         }
     }
