@@ -244,7 +244,7 @@ START_TEST(a_comparison_publishes_only_changes)
 {
     static const struct {
         const char *key, *result;
-        bool is_news;
+        bool is_change;
     } steps[] = {{"old", "failed", false},
                  {"old", "passed", true},
                  {"old", "not tested", false},
@@ -255,7 +255,8 @@ START_TEST(a_comparison_publishes_only_changes)
     for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
         json_auto_t *rows = json_pack("{s:{s:s}}", steps[i].key, "result", steps[i].result);
 
-        ck_assert_msg(mu_drill_results_has_news(rows, table) == steps[i].is_news, "step %zu", i);
+        ck_assert_msg(mu_drill_results_has_change(rows, table) == steps[i].is_change, "step %zu",
+                      i);
     }
 }
 END_TEST

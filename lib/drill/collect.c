@@ -361,7 +361,7 @@ mu_drill_collect_results(struct mu_drill_collector *collector, const struct mu_s
         if (is_selected(collector, i)) {
             code = resource_test(collector, i, rows);
         }
-        if (collector->is_comparison && !mu_drill_results_has_news(rows, collector->known)) {
+        if (collector->is_comparison && !mu_drill_results_has_change(rows, collector->known)) {
             (void)json_object_clear(rows);
         }
         if (!code && !collector->is_dry_run && json_object_size(rows) > 0 &&

@@ -134,7 +134,7 @@ is_less_thorough(const json_t *row, const json_t *old)
 }
 
 static bool
-is_news(const json_t *row, const json_t *old)
+is_change(const json_t *row, const json_t *old)
 {
     static const char *const fields[] = {"result", "checks", "definition", "files"};
 
@@ -147,14 +147,14 @@ is_news(const json_t *row, const json_t *old)
 }
 
 bool
-mu_drill_results_has_news(json_t *rows, const json_t *table)
+mu_drill_results_has_change(json_t *rows, const json_t *table)
 {
     const char *key;
     json_t *row;
 
     json_object_foreach(rows, key, row)
     {
-        if (is_news(row, json_object_get(table, key))) {
+        if (is_change(row, json_object_get(table, key))) {
             return true;
         }
     }

@@ -24,7 +24,7 @@ void mu_drill_results_add(json_t *table, const json_t *test, const struct mu_sna
 void mu_drill_results_record(json_t *table, json_t *rows);
 
 /* Returns whether a row has a new finding or changes a result of 'table', which may be null. */
-bool mu_drill_results_has_news(json_t *rows, const json_t *table);
+bool mu_drill_results_has_change(json_t *rows, const json_t *table);
 
 /* Merges the table of another node. Returns whether 'table' has changed. */
 bool mu_drill_results_merge(json_t *table, json_t *other);
