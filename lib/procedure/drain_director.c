@@ -9,9 +9,6 @@
 #include "replica/safety.h"
 #include "sched/sched.h"
 
-/* The standby is its user's change, which a rollback can undo, so its program is not "musterd". */
-static const char PROGRAM[] = "muster (drain)";
-
 static struct mu_procedure_request
 request_make(const struct mu_drain_record *drain)
 {
@@ -61,7 +58,7 @@ has_made_revision(const struct mu_state *state, const struct mu_drain_record *dr
     return MU_ANY(one, state->revisions.items, state->revisions.count,
                   one->index > drain->config_index &&
                       mu_text_equal(one->author.user, drain->user) &&
-                      mu_text_equal(one->author.program, PROGRAM));
+                      mu_text_equal(one->author.program, MU_DRAIN_DIRECTOR_PROGRAM));
 }
 
 static bool
@@ -119,7 +116,7 @@ edit_step_make(struct mu_arena *arena, const struct mu_procedure_input *input,
     }
     if (standby.xml.size > 0) {
         step.request = standby;
-        step.request.program = PROGRAM;
+        step.request.program = MU_DRAIN_DIRECTOR_PROGRAM;
         step.request.source = MU_SOURCE_COMMAND;
     } else if (mu_state_get_attribute(mu_state_find_node_by_name(state, drain->node), "standby")) {
         /* A transient value, even "off", would override the configured one. */

@@ -9,6 +9,9 @@
 #include "procedure/procedure_edit.h"
 #include "procedure/procedure_step.h"
 
+/* The standby is its user's change, which a rollback can undo, so its program is not "musterd". */
+#define MU_DRAIN_DIRECTOR_PROGRAM "muster (drain)"
+
 /* Returns the request that starts 'drain', of which the options are set. */
 struct mu_procedure_request mu_drain_director_make_start(const struct mu_state *state,
                                                          struct mu_drain_record drain);

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "procedure/drain_director.h"
 #include "replica/revision.h"
 #include "show/writers.h"
 #include "tools/common/cli/arguments.h"
@@ -19,6 +20,9 @@
 #include "tools/common/preview/preview.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/configure/declare.h"
+
+/* An older change on this node is not attributed to the caller of a rollback. */
+static const int64_t OWN_CHANGE_MS = 3600000;
 
 /* A revision with its content, as the daemon told it. */
 struct told {
@@ -461,6 +465,73 @@ doubt_remedy_describe(struct mu_tool *tool, const struct told *told, const struc
                         undone->before_job);
 }
 
+/* The coordinator submits the standby of a drain, so that revision lacks the node of its user. */
+static bool
+is_submitted_by(const json_t *revision, const char *user)
+{
+    return mu_field_text_equals(revision, "by", user) &&
+           !mu_field_text_equals(revision, "program", MU_DRAIN_DIRECTOR_PROGRAM);
+}
+
+/* A script can repeatedly make a change on one node and undo it on another. */
+static bool
+might_await_rollback(const json_t *revision)
+{
+    int64_t at_ms;
+
+    return !mu_field_text_equals(revision, "program", MU_PRECONDITION_ROLLBACK_PROGRAM) &&
+           mu_time_parse(mu_field_text_or(revision, "at", ""), &at_ms) == 0 &&
+           mu_tool_now_ms() - at_ms < OWN_CHANGE_MS;
+}
+
+/* Several people can share an account, so a change on another node might not be the caller's. */
+static int
+other_node_check(struct mu_tool *tool, const struct told *told, const char *newest)
+{
+    json_auto_t *answer = NULL;
+    json_auto_t *hello = NULL;
+    json_auto_t *nodes = NULL;
+    const char *other = NULL;
+    int code = mu_client_get(tool, "revisions", &answer);
+    const json_t *revisions = json_object_get(answer, "revisions");
+
+    code = code ? code : mu_client_get(tool, "hello", &hello);
+    code = code ? code : mu_client_get(tool, "nodes", &nodes);
+    for (size_t i = 0; !code && i < json_array_size(revisions); i++) {
+        json_t *one = json_array_get(revisions, i);
+        const char *name = mu_field_text(one, "revision");
+        enum counting counting = SKIPPED;
+
+        if (!is_submitted_by(one, mu_field_text_or(hello, "user", ""))) {
+            continue;
+        }
+        if (!mu_field_text_equals(one, "node", mu_field_text_or(nodes, "local", ""))) {
+            if (mu_text_equal_or_null(name, newest)) {
+                other = title(tool, &(struct told){.json = one, .name = name});
+            }
+        } else if (other && !might_await_rollback(one)) {
+            break;
+        } else if (other) {
+            code = counting_find(tool, revisions, i, &counting);
+        }
+        if (!code && counting == COUNTED && (tool->is_yes || !isatty(STDIN_FILENO))) {
+            return mu_diagnostic_refuse(
+                tool,
+                mu_text_make(&tool->arena,
+                             "cannot roll back to \"-1\": your last change on this node is %s, but "
+                             "a later one was made on another node (%s); nothing was changed; to "
+                             "undo the later one, run \"muster rollback %s --yes\"; otherwise "
+                             "choose from \"muster revisions\"",
+                             name, other, told->name),
+                false);
+        }
+    }
+    if (!code && other) {
+        mu_tool_warn(tool, "this undoes a change that was made on another node: %s", other);
+    }
+    return code;
+}
+
 /* Shows the way back, asks, goes. */
 static int
 go_back(struct mu_tool *tool, const struct told *told, const struct undone *undone,
@@ -476,6 +547,9 @@ go_back(struct mu_tool *tool, const struct told *told, const struct undone *undo
                          "cannot roll back to \"-1\": %s; nothing was changed; %s",
                          undone->doubt, doubt_remedy_describe(tool, told, undone)),
             false);
+    }
+    if (!code && told->is_last) {
+        code = other_node_check(tool, told, undone->newest);
     }
     code = code ? code : restore_limit(edit, undone);
     if (code) {
