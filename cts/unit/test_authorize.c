@@ -10,6 +10,7 @@
 #include "api/permissions.h"
 #include "api/remote_throttle.h"
 #include "api/request.h"
+#include "api/request_cost.h"
 #include "api/schedule_remote.h"
 #include "base/text.h"
 
@@ -538,6 +539,42 @@ START_TEST(permissions_predict_the_authorization)
 }
 END_TEST
 
+static int
+attribute_try(const char *node, const char *name, const char *value)
+{
+    change = (struct mu_request){
+        .type = MU_REQUEST_ATTRIBUTE, .node = node, .name = name, .value = value};
+    return mu_request_cost_check_attribute(&state, &change, &err);
+}
+
+START_TEST(transient_attributes_are_bounded)
+{
+    const char *large = mu_text_make(&arena, "%0*d", 256 << 10, 0);
+    struct mu_state_node *node;
+
+    remote_configure(false);
+    node = mu_state_get_node(&state, 2);
+    for (int i = 0; i < 33; i++) {
+        const char *name = mu_text_make(&arena, "a%d", i);
+
+        ck_assert_int_eq(attribute_try("n1", name, large), i < 32 ? 0 : -ENOSPC);
+        (void)mu_state_set_attribute(&state, node, name, large);
+    }
+    ck_assert_int_eq(attribute_try("w1", "a0", large), 0);
+    ck_assert_int_eq(attribute_try("w1", "a0", NULL), 0);
+    ck_assert_int_eq(attribute_try("w1", "pingd", "1000"), 0);
+    node->attributes_count = 16384;
+    node->attributes = mu_arena_new(&arena, struct mu_pair, node->attributes_count);
+    for (uint32_t i = 0; i < node->attributes_count; i++) {
+        node->attributes[i] = (struct mu_pair){mu_text_make(&arena, "a%05u", i), "1"};
+    }
+    ck_assert_int_eq(attribute_try("w1", "new", "1"), -ENOSPC);
+    ck_assert_int_eq(attribute_try("w1", "a00007", "1000"), 0);
+    ck_assert_int_eq(attribute_try("w1", "master-db", "5"), 0);
+    ck_assert_int_eq(attribute_try("n1", "new", "1"), 0);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -566,6 +603,7 @@ main(void)
     tcase_add_loop_test(tcase, the_changes_of_a_remote_node_leave_time_for_plans, 0, 3);
     tcase_add_loop_test(tcase, a_remote_node_submits_no_job_of_a_schedule_that_is_banned_from_it, 0,
                         2);
+    tcase_add_test(tcase, transient_attributes_are_bounded);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

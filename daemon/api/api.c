@@ -147,6 +147,7 @@ answer_wish(struct mu_api *api, const struct mu_api_call *call)
     client = mu_api_access_get_permissions(api, call->credentials);
     rc = mu_authorize_change(&client, call->request, &wish, &api->scratch, &err);
     rc = rc < 0 ? rc : mu_request_cost_check_fields(call->request, &wish, &err);
+    rc = rc < 0 ? rc : mu_request_cost_check_attribute(mu_api_state(api), &wish, &err);
     if (rc < 0) {
         mu_api_access_refuse(api, call->client, rc, err.text);
         return;

@@ -8,6 +8,7 @@
 #include "api/node_query.h"
 #include "api/review_json.h"
 #include "base/field.h"
+#include "base/scan.h"
 #include "model/names.h"
 
 enum {
@@ -21,6 +22,13 @@ enum {
     ATTRIBUTE_SIZE = 16, /* Without name and value. */
     HISTORY_ROWS_MAX = 12000,
     JOB_ROWS_MAX = 64,
+};
+
+/* Large values have their own limit, so that they cannot displace the small values of agents. */
+enum {
+    SMALL_VALUE_SIZE_MAX = 512,
+    LARGE_VALUES_SIZE_MAX = 8 << 20, /* In the whole cluster. */
+    NODE_ATTRIBUTES_MAX = 16384,
 };
 
 bool
@@ -152,6 +160,84 @@ mu_request_cost_check_fields(json_t *request, const struct mu_request *change,
                           MU_VALUE_SIZE_MAX);
             return -E2BIG;
         }
+    }
+    return 0;
+}
+
+static size_t
+large_value_size(const char *value)
+{
+    const size_t size = value ? strlen(value) : 0;
+
+    return size > SMALL_VALUE_SIZE_MAX ? size : 0;
+}
+
+static size_t
+sum_large_values(const struct mu_state *state)
+{
+    size_t size = 0;
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        for (uint32_t k = 0; k < state->nodes[i].attributes_count; k++) {
+            size += large_value_size(state->nodes[i].attributes[k].value);
+        }
+    }
+    for (uint32_t i = 0; i < state->damped_count; i++) {
+        size += large_value_size(state->damped[i].value);
+    }
+    return size;
+}
+
+/* A node that is full of other attributes can still be promoted, emptied and fenced. */
+static uint32_t
+attributes_limit(const char *name)
+{
+    const bool has_reserve = mu_names_is_among(name, "standby maintenance shutdown terminate") ||
+                             name[0] == '#' || mu_scan_skip_prefix(&name, "master-");
+
+    return has_reserve ? 2 * NODE_ATTRIBUTES_MAX : NODE_ATTRIBUTES_MAX;
+}
+
+int
+mu_request_cost_check_attribute(const struct mu_state *state, const struct mu_request *change,
+                                struct mu_errbuf *err)
+{
+    const bool is_set = change->type == MU_REQUEST_ATTRIBUTE && change->name && change->value;
+    const struct mu_state_node *node =
+        state && is_set && change->node ? mu_state_find_node_by_name(state, change->node) : NULL;
+    const size_t size = large_value_size(change->value);
+    const char *old;
+    uint32_t count;
+
+    if (!node) {
+        return 0;
+    }
+    old = mu_state_get_attribute(node, change->name);
+    count = node->attributes_count;
+    for (uint32_t i = 0; i < state->damped_count; i++) {
+        const struct mu_state_damped *one = &state->damped[i];
+
+        count += one->node_id == node->id;
+        if (one->node_id == node->id && strcmp(one->name, change->name) == 0 &&
+            large_value_size(one->value) >= large_value_size(old)) {
+            old = one->value;
+        }
+    }
+    if (!old && count >= attributes_limit(change->name)) {
+        mu_errbuf_set(err,
+                      "cannot set attribute \"%.64s\": node \"%s\" has reached the limit of %u "
+                      "transient attributes; delete some with \"attrd_updater -D -n NAME\"",
+                      change->name, node->name, attributes_limit(change->name));
+        return -ENOSPC;
+    }
+    if (size > large_value_size(old) &&
+        sum_large_values(state) - large_value_size(old) + size > LARGE_VALUES_SIZE_MAX) {
+        mu_errbuf_set(
+            err,
+            "cannot set attribute \"%.64s\": transient values of more than %d bytes are "
+            "limited to %d MiB per cluster; delete some with \"attrd_updater -D -n NAME\"",
+            change->name, SMALL_VALUE_SIZE_MAX, LARGE_VALUES_SIZE_MAX >> 20);
+        return -ENOSPC;
     }
     return 0;
 }

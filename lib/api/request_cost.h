@@ -36,4 +36,10 @@ bool mu_request_cost_is_cheap(const struct mu_state *state, const struct mu_requ
 MU_NODISCARD int mu_request_cost_check_fields(json_t *request, const struct mu_request *change,
                                               struct mu_errbuf *err);
 
+/* Refuses a change that lets the transient attributes grow beyond their limits, because each plan
+ * and status reads all of them. Returns 0, or -ENOSPC with a message. */
+MU_NODISCARD int mu_request_cost_check_attribute(const struct mu_state *state,
+                                                 const struct mu_request *change,
+                                                 struct mu_errbuf *err);
+
 #endif /* MU_API_REQUEST_COST_H */
