@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "crm/acl_check.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "crm/acl_paths.h"
 #include "doc/doc_path.h"
+#include "doc/doc_pattern.h"
 #include "model/acl_root.h"
 #include "model/acl_summary.h"
 #include "model/names.h"
@@ -34,13 +36,14 @@ is_root_access_acknowledged(const struct mu_doc_element *holder)
 
 static void
 implied_root_access_check(const struct mu_doc *cib, const struct mu_doc_element *holder,
-                          struct mu_report *report)
+                          bool has_slow_xpath, struct mu_report *report)
 {
     const struct mu_doc_element *configuration = mu_doc_parent(mu_doc_parent(holder));
     struct mu_acl_user user;
     const char *reason;
 
-    if (!mu_acl_summary_make_user(holder, &user) || is_root_access_acknowledged(holder)) {
+    if (!mu_acl_summary_make_user(holder, &user) || is_root_access_acknowledged(holder) ||
+        (has_slow_xpath && mu_acl_estimate_cost(report->arena, cib, &user) == UINT32_MAX)) {
         return;
     }
     reason = mu_acl_root_explain_equivalence(report->arena, cib, &user);
@@ -76,6 +79,37 @@ find_missing_resource(struct mu_arena *arena, const struct mu_doc *cib, const ch
     return id;
 }
 
+static int
+xpath_try(struct mu_arena *arena, const struct mu_doc *cib, const char *xpath,
+          struct mu_errbuf *err)
+{
+    struct mu_doc_path_finder finder = {.doc = cib, .is_frugal = true};
+    struct mu_doc_pattern pattern;
+    struct mu_doc_path found;
+    const int rc = mu_doc_pattern_parse(arena, xpath, &pattern)
+                       ? 0
+                       : mu_doc_path_finder_run(&finder, xpath, arena, &found, err);
+
+    mu_doc_path_finder_done(&finder);
+    return rc;
+}
+
+bool
+mu_acl_check_has_slow_xpath(struct mu_arena *arena, const struct mu_doc *cib)
+{
+    for (const struct mu_doc_element *role = mu_acl_first_entry(cib); role;
+         role = mu_doc_next(role)) {
+        for (const struct mu_doc_element *one = mu_doc_first(role); one; one = mu_doc_next(one)) {
+            const char *xpath = mu_doc_get(one, "xpath");
+
+            if (xpath && xpath_try(arena, cib, xpath, NULL) == -E2BIG) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static void
 xpath_check(const struct mu_doc *cib, const char *role, const char *xpath, struct mu_report *report)
 {
@@ -83,7 +117,7 @@ xpath_check(const struct mu_doc *cib, const char *role, const char *xpath, struc
     const char *word = mu_acl_paths_compress(report->arena, xpath);
     const char *missing = word ? find_missing_resource(report->arena, cib, word) : NULL;
     struct mu_errbuf err = {.text = ""};
-    struct mu_doc_path found;
+    const int rc = word ? 0 : xpath_try(report->arena, cib, xpath, &err);
 
     if (quoted) {
         mu_report_warning(report, NULL, role,
@@ -95,7 +129,14 @@ xpath_check(const struct mu_doc *cib, const char *role, const char *xpath, struc
                           "role \"%s\": %s matches nothing, because primitive "
                           "\"%s\" does not exist; check the spelling",
                           role, word, missing);
-    } else if (!word && mu_doc_path_find(cib, xpath, report->arena, &found, &err) < 0) {
+    } else if (rc == -E2BIG) {
+        mu_report_warning(
+            report, NULL, role,
+            "role \"%s\": the XPath %s is slow, so it delays the requests of its "
+            "users, and can fail like an invalid one; simplify the expression; until "
+            "then, users with complex XPaths are not checked for root access or lockout",
+            role, xpath);
+    } else if (rc < 0) {
         mu_report_warning(report, NULL, role,
                           "role \"%s\": invalid XPath %s (%s); until the XPath "
                           "is corrected, a read or write rule that uses it "
@@ -120,11 +161,13 @@ role_check(const struct mu_doc *cib, const struct mu_doc_element *role, struct m
 void
 mu_acl_check_warn_of_risks(const struct mu_doc *cib, struct mu_report *report)
 {
+    const bool has_slow_xpath = mu_acl_check_has_slow_xpath(report->arena, cib);
+
     for (const struct mu_doc_element *one = mu_acl_first_entry(cib); one; one = mu_doc_next(one)) {
         if (mu_doc_is(one, "acl_role")) {
             role_check(cib, one, report);
         } else {
-            implied_root_access_check(cib, one, report);
+            implied_root_access_check(cib, one, has_slow_xpath, report);
         }
     }
 }

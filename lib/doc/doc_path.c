@@ -13,6 +13,8 @@
 enum {
     PATH_SIZE_MAX = 16384,
     STEPS_MAX = 50000000, /* Of one evaluation: a second or so. */
+    FRUGAL_STEPS_MIN = 200000,
+    FRUGAL_STEPS_PER_ELEMENT = 500,
 };
 
 /* How libxml2 reports an error; the type changed with its version. */
@@ -106,6 +108,19 @@ tree_get(struct mu_doc_path_finder *finder, struct mu_arena *arena)
     return finder->tree;
 }
 
+static unsigned long
+steps_limit(const struct mu_doc_path_finder *finder)
+{
+    const struct mu_doc_element *root = mu_doc_root(finder->doc);
+    unsigned long steps = finder->is_frugal ? FRUGAL_STEPS_MIN : STEPS_MAX;
+
+    for (const struct mu_doc_element *one = root; one && steps < STEPS_MAX;
+         one = mu_doc_walk(one, root)) {
+        steps += FRUGAL_STEPS_PER_ELEMENT;
+    }
+    return steps;
+}
+
 static int
 xpath_run(struct mu_doc_path_finder *finder, const char *path, struct mu_arena *arena,
           struct mu_doc_path *ret_found, struct mu_errbuf *err)
@@ -119,7 +134,7 @@ xpath_run(struct mu_doc_path_finder *finder, const char *path, struct mu_arena *
     *ret_found = (struct mu_doc_path){.count = 0};
     if (context) {
         context->error = silence;
-        context->opLimit = STEPS_MAX;
+        context->opLimit = steps_limit(finder);
         object = xmlXPathEval((const xmlChar *)path, context);
         at = context->lastError.int1;
     }
@@ -132,11 +147,12 @@ xpath_run(struct mu_doc_path_finder *finder, const char *path, struct mu_arena *
                       "XPath \"%.80s\": character 1: the expression returns a "
                       "value instead of elements",
                       path);
-    } else if (context && context->opCount >= STEPS_MAX) {
+    } else if (context && context->opCount >= context->opLimit) {
+        error = finder->is_frugal ? -E2BIG : error;
         mu_errbuf_set(err,
-                      "cannot evaluate XPath \"%.80s\": it needs more than %d steps; simplify "
+                      "cannot evaluate XPath \"%.80s\": it needs more than %lu steps; simplify "
                       "the expression",
-                      path, STEPS_MAX);
+                      path, context->opLimit);
     } else {
         mu_errbuf_set(err,
                       "XPath \"%.80s\": syntax error at character %d "

@@ -28,6 +28,7 @@ MU_NODISCARD int mu_doc_path_find(const struct mu_doc *doc, const char *path,
 struct mu_doc_path_finder {
     const struct mu_doc *doc;
     void *tree; /* The copy that libxml2 searches; the first search creates it. */
+    bool is_frugal; /* A search fails with -E2BIG if it needs far more steps than one pass. */
 };
 
 /* As mu_doc_path_find(), without copying the document again. */

@@ -10,6 +10,7 @@
 #include "base/index.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "crm/acl_check.h"
 #include "model/acl.h"
 #include "model/acl_summary.h"
 #include "sys/nss.h"
@@ -91,10 +92,14 @@ check_lockouts(const struct mu_doc *cib, struct mu_report *report)
 {
     struct mu_arena *arena = report->arena;
     const struct mu_acl_accounts accounts = mu_accounts_list(arena, cib);
+    const bool has_slow_xpath = mu_acl_check_has_slow_xpath(arena, cib);
 
     for (size_t i = 0; i < accounts.count; i++) {
         const struct mu_acl_user user = accounts.items[i].user;
 
+        if (has_slow_xpath && mu_acl_estimate_cost(arena, cib, &user) == UINT32_MAX) {
+            continue;
+        }
         if (accounts.items[i].may_read && mu_acl_is_enforced(cib, &user) &&
             has_no_read_access(cib, mu_acl_evaluate(arena, cib, cib, &user))) {
             mu_report_warning(report, NULL, NULL,
