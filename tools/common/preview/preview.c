@@ -474,6 +474,10 @@ write_actions(const struct mu_tool *tool, const struct mu_snapshot *snapshot,
     uint32_t left = plan->actions_count;
     bool is_moving = true;
 
+    if (plan->suspension) {
+        mu_text_buffer_add(text, "%sthe cluster could not plan its actions\n", when);
+        return;
+    }
     /* Repeated passes: an action is listed after all that it waits for. The
      * plan has no cycle, so each pass lists at least one. */
     while (left > 0 && is_moving) {
