@@ -36,7 +36,11 @@ mu_verdict_find_current_fault(struct mu_arena *arena, const struct mu_snapshot *
         const struct mu_plan_placement *one = &plan->before[i];
 
         if (i > 0 && one->index == one[-1].index && !one->is_pending) {
-            return mu_text_make(arena, "%s is active on several nodes", one->resource);
+            /* A deleted resource counts as active wherever it was never probed. */
+            return mu_text_make(arena, "%s %s", one->resource,
+                                one->primitive == MU_PLAN_NONE
+                                    ? "was deleted, and is not yet known to be stopped"
+                                    : "is active on several nodes");
         }
         if (one->is_blocked && one->is_failed) {
             return mu_text_make(arena, "%s is blocked", one->resource);
