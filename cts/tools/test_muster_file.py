@@ -315,6 +315,31 @@ echo '<resource-agent name="Slow"><parameters/>
         self.assertNotIn("maintenance", self.run_tool("resource", "start", "web").stderr)
         self.assertIn("will stop only when", self.run_tool("resource", "stop", "web").stderr)
 
+    def test_a_slow_xpath_is_reported_and_not_evaluated_further(self):
+        self.run_web_on_alpha()
+        slow = "xpath:" + "//*[" * 7 + "@missing" + "]" * 7
+        self.assertIn("is slow", self.run_tool("configure", "role", "slow", "read", slow).stderr)
+        self.assertNotIn("is slow", self.run_tool("configure", "role", "fast", "read", "xpath://*[not(@id)]").stderr)
+
+    def test_a_preview_without_a_plan_does_not_promise_that_nothing_happens(self):
+        self.run_web_on_alpha()
+        meta = {"clone-max": 1000, "clone-node-max": 1000, "globally-unique": "true", "notify": "true"}
+        pairs = "".join(f'<nvpair id="{name}" name="{name}" value="{value}"/>' for name, value in meta.items())
+        members = "".join(WEB.replace("web", f"p{number}") for number in range(8))
+        self.write("cib.xml", self.content().replace("</resources>", (
+            f'<clone id="c"><meta_attributes id="m">{pairs}</meta_attributes><group id="g">{members}</group></clone>'
+            '</resources>')))
+        shown = self.good("resource", "stop", "web", "--dry-run")
+        self.assertIn("could not plan", shown)
+        self.assertNotIn("would do nothing", shown)
+
+    def test_a_deleted_resource_is_not_reported_as_active_twice(self):
+        self.good("configure", "load", "update", "-", text=f"primitive db {DUMMY}\nproperty fencing-enabled=false\n")
+        members = "".join(MEMBER % (at, name, at, "monitor", 0, 0) for at, name in ((1, "alpha"), (2, "beta")))
+        self.write("cib.xml", self.content().replace("<cib ", '<cib have-quorum="1" ')
+                   .replace("<status/>", f"<status>{members}</status>"))
+        self.assertIn("web was deleted", self.run_tool("audit").stdout)
+
     def test_a_preview_warns_of_standby_on_the_last_node(self):
         self.run_web_on_alpha()
         self.assertIn("no node would be left", self.run_tool("node", "standby", "alpha", "--dry-run").stderr)
