@@ -55,10 +55,13 @@ drain_start(struct mu_sim *sim, uint32_t node, const struct mu_state *state)
 {
     struct mu_sim_drain *self = &sim->drain;
     const uint32_t target = (uint32_t)draw(sim, 1, sim->options.nodes_count);
+    /* A date from a clock that is ahead would outlast the run after that clock is corrected. */
+    const int64_t true_ms = mu_sim_node_wall_ms(sim, node) - sim->nodes[node].wall_skew_ms;
+    const int64_t now_ms = state->wall_ms < true_ms ? state->wall_ms : true_ms;
     struct mu_drain_record drain = {.owner = self->owner + 1,
                                     .node = sim->nodes[target].name,
                                     .timeout_ms = TIMEOUT_MS,
-                                    .standby_end_ms = state->wall_ms + STANDBY_MS,
+                                    .standby_end_ms = now_ms + STANDBY_MS,
                                     .needs_same_config = !self->is_last,
                                     .user = "root",
                                     .message = "of a drain"};
