@@ -1001,6 +1001,22 @@ requires_fencing(const struct mu_sched_resource *resource)
            resource->traits->requires == MU_REQUIRES_UNFENCING;
 }
 
+/* The default of clone-max omits a removed node. If that node kept a regular instance, the one on
+ * a remaining node would be the extra instance, and would be restarted. */
+static bool
+is_surplus_node(const struct mu_sched *sched, uint32_t node, const struct mu_sched_resource *clone)
+{
+    int32_t remaining = 0;
+
+    if (!is_removed_node(&sched->nodes[node]) || !sched->nodes[node].is_live) {
+        return false;
+    }
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        remaining += !is_removed_node(&sched->nodes[i]) && !sched->nodes[i].replica;
+    }
+    return clone->traits->clone_max >= remaining;
+}
+
 static struct mu_sched_resource *
 anonymous_find(struct mu_sched *sched, uint32_t node,
                struct mu_sched_resource *clone, uint32_t config)
@@ -1030,7 +1046,7 @@ anonymous_find(struct mu_sched *sched, uint32_t node,
             }
         }
     }
-    if (!found && !is_doubled) {
+    if (!found && !is_doubled && !is_surplus_node(sched, node, clone)) {
         found = inactive;
     }
     /* Without the need for fencing, what is on a lost node shall not use up
