@@ -20,6 +20,7 @@
 struct mu_audit_facts;
 struct mu_check_preview;
 struct mu_exec_request;
+struct mu_request;
 struct mu_sim;
 struct mu_state;
 struct mu_sim_event;
@@ -230,6 +231,11 @@ void mu_check_verdict_begin(struct mu_sim *sim);
 
 /* The cluster is well: compares changes with their previews, and ends the run. */
 void mu_check_preview_begin(struct mu_sim *sim);
+
+/* Makes one change in an idle cluster, and fails the run unless exactly the planned disruptions of
+ * its preview happen within 'duration_us'. No race is accepted as a cause. */
+void mu_check_preview_require_exact(struct mu_sim *sim, const struct mu_request *request,
+                                    int64_t duration_us);
 /* An agent on 'node' is asked for an operation. */
 void mu_check_preview_exec(struct mu_sim *sim, const char *node,
                            const struct mu_exec_request *request);

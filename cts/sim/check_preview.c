@@ -459,6 +459,24 @@ mu_check_preview_begin(struct mu_sim *sim)
     mu_sim_world_after(&sim->world, 0, (struct mu_sim_event){.handler = on_poll});
 }
 
+void
+mu_check_preview_require_exact(struct mu_sim *sim, const struct mu_request *request,
+                               int64_t duration_us)
+{
+    struct mu_check_preview *self = mu_arena_new(&sim->world.arena, struct mu_check_preview, 1);
+    const uint32_t node = mu_check_live_observer(sim);
+
+    self->changes_count = CHANGES_COUNT;
+    self->arena = mu_arena_new_child(&sim->world.arena, sim->checks.scratch.size_max);
+    sim->checks.preview = self;
+    preview_request(sim, node, request);
+    self->request = mu_sim_client_ask(sim, node, &(struct mu_event){.request = *request});
+    mu_sim_run_until(sim, sim->world.now_us + duration_us);
+    self->has_race = false;
+    compare_disruptions(sim);
+    sim->checks.preview = NULL;
+}
+
 bool
 mu_check_preview_repair(struct mu_sim *sim)
 {

@@ -641,6 +641,70 @@ START_TEST(bound_jobs_stop_before_their_resource)
 }
 END_TEST
 
+#define CONNECTION(id) "<primitive id='" id "' class='ocf' provider='pacemaker' type='remote'/>"
+#define META(id, name, value) \
+    "<meta_attributes id='" id "'><nvpair id='" id "-1' name='" name "' value='" value \
+    "'/></meta_attributes>"
+
+/* Runs a clone on all nodes. Its primary is on a guest of n2, but r1 and r2 have the same score. */
+static struct mu_span
+configure_workers(void)
+{
+    /* clang-format off */
+    static const char text[] =
+        "<configuration><crm_config/><nodes/><resources>"
+        "<primitive id='fence' class='stonith' type='fence_sim'/>"
+        CONNECTION("r1") CONNECTION("r2")
+        "<primitive id='vm1' class='ocf' provider='sim' type='Work'>"
+        META("guest", "remote-node", "guest1") "</primitive>"
+        "<clone id='workers'>" META("roles", "promotable", "true")
+        "<primitive id='worker' class='ocf' provider='sim' type='Work'/></clone>"
+        "</resources><constraints><rsc_location id='host' rsc='vm1' node='n2' score='100'/>"
+        "<rsc_location id='lead' rsc='workers'><rule id='rule' role='Promoted' score='10'>"
+        "<expression id='kind' attribute='#kind' operation='ne' value='cluster'/>"
+        "</rule></rsc_location></constraints></configuration>";
+    /* clang-format on */
+    const struct mu_span xml = {(const unsigned char *)text, sizeof(text) - 1};
+
+    sim->options.remotes_count = 2;
+    sim->remotes.has_clone = true;
+    mu_sim_remote_init_calm(sim);
+    configure(replace(xml, "'ne' value='cluster'", "'eq' value='container'"));
+    configure(xml);
+    return xml;
+}
+
+START_TEST(removal_of_a_remote_node_is_exact)
+{
+    const struct mu_request removal = {.type = MU_REQUEST_CONFIG,
+                                       .xml = replace(configure_workers(), CONNECTION("r1"), "")};
+    bool has_retry;
+    const char *text = list_disruptions(removal, 0, &has_retry);
+
+    ck_assert_msg(strstr(text, "stop worker r1") && !strstr(text, "stop worker r2") &&
+                      !strstr(text, "stop worker guest1"),
+                  "%s", text);
+    mu_check_preview_require_exact(sim, &removal, SETTLE_US);
+    ck_assert_msg(!sim->is_failed, "%s", sim->failure);
+}
+END_TEST
+
+START_TEST(restart_of_a_guest_is_exact)
+{
+    const struct mu_request standby = {
+        .type = MU_REQUEST_ATTRIBUTE, .node = "n2", .name = "standby", .value = "on"};
+    bool has_retry;
+    const char *text;
+
+    (void)configure_workers();
+    text = list_disruptions(standby, 0, &has_retry);
+    ck_assert_msg(strstr(text, "demote worker guest1") && strstr(text, "promote worker r"), "%s",
+                  text);
+    mu_check_preview_require_exact(sim, &standby, SETTLE_US);
+    ck_assert_msg(!sim->is_failed, "%s", sim->failure);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -665,6 +729,8 @@ main(void)
     tcase_add_test(tcase, due_retry);
     tcase_add_test(tcase, jobs);
     tcase_add_test(tcase, bound_jobs_stop_before_their_resource);
+    tcase_add_test(tcase, removal_of_a_remote_node_is_exact);
+    tcase_add_test(tcase, restart_of_a_guest_is_exact);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

@@ -68,6 +68,32 @@ is_deferred_move(const struct mu_plan_step *step, const struct mu_action *action
                       mu_plan_chain_find_connected(step->snapshot, &step->plan->actions[*first]));
 }
 
+/* The return of a restarted guest ends a plan too. Its instance is stopped at that time, so the
+ * next plan can promote another one. */
+static bool
+is_deferred_primary(const struct mu_plan_step *step, const struct mu_action *action)
+{
+    const struct mu_plan *plan = step->plan;
+    const struct mu_status_node *node;
+    const struct mu_config_node *entry;
+
+    if (action->kind != MU_ACTION_RESOURCE || action->task != MU_TASK_START) {
+        return false;
+    }
+    node = &step->snapshot->status->nodes[action->node];
+    if (node->remote_state != MU_REMOTE_STATE_ONLINE || node->config_node == MU_CONFIG_NONE) {
+        return false;
+    }
+    entry = &step->snapshot->config->nodes[node->config_node];
+    return entry->container != MU_CONFIG_NONE &&
+           MU_ANY(one, plan->actions, plan->actions_count,
+                  one->task == MU_TASK_PROMOTE && one->node == action->node &&
+                      one->primitive == action->primitive) &&
+           MU_ANY(one, plan->actions, plan->actions_count,
+                  one->kind == MU_ACTION_RESOURCE && one->task == MU_TASK_START &&
+                      one->primitive == entry->container);
+}
+
 /* Also drops what waits for a dropped action. Returns the plan itself if nothing is dropped. */
 static const struct mu_plan *
 drop_actions(struct mu_arena *arena, const struct mu_plan_step *step,
@@ -196,6 +222,7 @@ mu_plan_chain_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
             drop_actions(arena, &step, is_deferred_move, "a remote node is being connected");
         step.plan =
             drop_actions(arena, &step, is_premature_connection, "the remote node is being fenced");
+        step.plan = drop_actions(arena, &step, is_deferred_primary, "the guest is being restarted");
         step.expected =
             drop_actions(arena, &step, is_connection_retry, "the remote node is unreachable");
         chain->steps[chain->count++] = step;
