@@ -13,13 +13,19 @@
 /* The kernel calls the handlers through drbdadm, which reads this directory. */
 #define INCLUDE_FILE "/etc/drbd.d/muster.res"
 
+/* drbdsetup of drbd-utils 9 only executes this program, which doubles the time of a command. */
+#define DRBDSETUP_84 "/lib/drbd/drbdsetup-84"
+
 enum { COMMAND_MS = 300000, OUTPUT_SIZE_MAX = 200, PROC_SIZE_MAX = 1 << 20 };
 
 bool
 mu_drbd_device_run(struct mu_drbd_device *device, const char *const *argv)
 {
+    const bool is_direct = mu_text_equal(argv[0], "drbdsetup") && access(DRBDSETUP_84, X_OK) == 0;
     const struct mu_spawn spawn = {
-        .argv = argv, .options = {.stdin_fd = MU_SPAWN_NULL, .stderr_fd = STDOUT_FILENO}};
+        .path = is_direct ? DRBDSETUP_84 : NULL,
+        .argv = argv,
+        .options = {.stdin_fd = MU_SPAWN_NULL, .stderr_fd = STDOUT_FILENO}};
     struct mu_text_buffer output;
     int rc;
 
