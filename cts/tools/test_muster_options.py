@@ -39,7 +39,7 @@ LAB_ONLY = ("balance --apply", "job list --name", "job list --user", "job map ",
             "schedule run", "schedule import",  # The latter: test_muster_schedule.py.
             "status --at", "status --recording", "why --at", "why --recording", "simulate --at",
             "simulate --recording", "configure show --at", "configure show --recording",
-            "cluster ", "drill ", "report ", "apply --no-wait", "node drain --deadline",
+            "cluster ", "drill ", "mirror ", "report ", "apply --no-wait", "node drain --deadline",
             "resource move --stay", "status --format oneline", "fence check --watchdog",
             "node fence --action", "fence witness-key --next", "protect ")
 # Only a cluster records writers: see cts/lab/test_revisions.py.
