@@ -17,6 +17,8 @@
 enum {
     SLOTS_COUNT = 8,
     MARGIN_MS = 60000, /* For all but validate-all, and for the client to fetch the result. */
+    RESULT_MS = 2 * MARGIN_MS,  /* How long a result is kept. */
+    ABANDONED_MS = 15000,       /* The same if another task needs its slot. */
     REPLY_SIZE_MAX = 120 << 10, /* A remote node's reply is dropped above 128 KiB. */
 };
 
@@ -52,7 +54,7 @@ on_helper_exit(void *user, const struct mu_exec_exit *exit)
 
     slot->has_succeeded = exit->status == 0;
     mu_exec_process_done(&slot->process);
-    mu_loop_timer_arm(&slot->timer, mu_instant_after(mu_clock_now(), (int64_t)2 * MARGIN_MS));
+    mu_loop_timer_arm(&slot->timer, mu_instant_after(mu_clock_now(), RESULT_MS));
 }
 
 static void
@@ -140,6 +142,22 @@ helper_result_poll(struct slot *slot)
     return text;
 }
 
+/* A killed client never fetches its result. Returns the slot of such a result, or null. */
+static struct slot *
+slot_reclaim(struct mu_drill_runner *runner)
+{
+    const struct mu_instant limit = mu_instant_after(mu_clock_now(), RESULT_MS - ABANDONED_MS);
+
+    for (struct slot *slot = runner->slots; slot < runner->slots + SLOTS_COUNT; slot++) {
+        if (slot->process.state == MU_EXEC_PROCESS_IDLE &&
+            mu_instant_is_due(slot->timer.deadline, limit)) {
+            slot_release(slot);
+            return slot;
+        }
+    }
+    return NULL;
+}
+
 static char *
 task_handle(struct mu_drill_runner *runner, json_t *task)
 {
@@ -162,6 +180,7 @@ task_handle(struct mu_drill_runner *runner, json_t *task)
     if ((uint64_t)mu_field_number(task, "timeout_ms") > INT32_MAX) {
         mu_field_set(task, "timeout_ms", json_integer(INT32_MAX));
     }
+    free_slot = free_slot ? free_slot : slot_reclaim(runner);
     if (!free_slot) {
         return error_reply("too many tests at once", "other drills are running, or hang");
     }
