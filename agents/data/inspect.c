@@ -2,13 +2,14 @@
 #include "agents/data/inspect.h"
 
 #include <errno.h>
+#include <fnmatch.h>
 #include <fts.h>
 #include <mntent.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agents/volume/layout.h"
 #include "base/path.h"
-#include "model/names.h"
 #include "sys/nss.h"
 
 enum { SECTOR_BYTES = 512 };
@@ -88,9 +89,7 @@ source_find(struct mu_data_task *task, const char *directory)
     const bool exists = access(mu_text_make(task->arena, "%s/.", directory), F_OK) == 0;
     const struct mounts mounts = mounts_read(task, directory);
 
-    return exists && mu_names_is_among(
-                         mounts.type,
-                         "nfs nfs4 cifs smb3 ceph fuse.ceph-fuse fuse.glusterfs lustre gfs2 ocfs2")
+    return exists && fnmatch(MU_VOLUME_NETWORK_TYPES, mounts.type, FNM_EXTMATCH) == 0
                ? mounts.source
                : NULL;
 }

@@ -14,4 +14,9 @@
 #define MU_VOLUME_DATA "data"
 #define MU_VOLUME_COMPLETE "complete"
 
+/* The file systems that need no device, as an extended pattern of fnmatch(3). */
+#define MU_VOLUME_NETWORK_TYPES \
+    "@(nfs|nfs4|cifs|smb3|ceph|gfs2|ocfs2|lustre|gpfs|beegfs|9p|" \
+    "virtiofs|fuse.@(glusterfs|ceph*|sshfs|mfs|s3fs|juicefs|rclone))"
+
 #endif /* MU_AGENTS_VOLUME_LAYOUT_H */

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agents/volume/layout.h"
 #include "base/array.h"
 #include "daemon/drill/inventory.h"
 #include "model/names.h"
@@ -28,9 +29,6 @@ static const char no_data[] =
 static const char disposable[] =
     "@(?(*[._-])log?(s)?([.-][0-9]*)|?(*[._-])cache?(s)|t?(e)mp|*.@(pid|lock|lck|out|err|tmp|pyc|before-muster)|"
     "__pycache__|.muster-*|.git|acme-challenge|lost+found|index.nginx-debian.html)";
-static const char shared_types[] =
-    "@(nfs|nfs4|cifs|smb3|ceph|gfs2|ocfs2|lustre|gpfs|beegfs|9p|"
-    "virtiofs|fuse.@(glusterfs|ceph*|sshfs|mfs|s3fs|juicefs|rclone))";
 
 static bool
 is_disposable(const char *path)
@@ -189,7 +187,7 @@ share_find(struct mu_inventory *inventory, const char *path, const char **ret_di
         if (strlen(entry->mnt_dir) >= strlen(*ret_directory) &&
             mu_drill_is_within(path, entry->mnt_dir)) {
             *ret_directory = mu_arena_strdup(inventory->arena, entry->mnt_dir);
-            source = mu_inventory_matches(entry->mnt_type, shared_types)
+            source = mu_inventory_matches(entry->mnt_type, MU_VOLUME_NETWORK_TYPES)
                          ? mu_arena_strdup(inventory->arena, entry->mnt_fsname)
                          : NULL;
         }

@@ -235,9 +235,10 @@ source_choose(struct mu_protect *protect)
         takeover->holder = local;
     }
     if (!takeover->holder) {
-        return mu_tool_fail(
+        (void)mu_tool_fail(
             protect->tool,
             "cannot determine which node has the current data; start the service there");
+        return MU_TOOL_FAILED;
     }
     if (takeover->holder->is_standby) {
         return mu_tool_fail(
