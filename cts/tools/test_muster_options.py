@@ -152,7 +152,7 @@ class Options(OnFile):
             if command == "drill":
                 text += source("tools/muster/drill/live_drill.c")
             if command == "protect":
-                text += source("tools/muster/protect/database.c")
+                text += source("tools/muster/protect/database.c") + source("tools/muster/protect/data_options.c")
             if command == "report":
                 text += source("tools/muster/history/report_logs.c")
             if option["name"] != "--format":

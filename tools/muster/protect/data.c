@@ -113,7 +113,6 @@ transfer_run(struct mu_protect *protect, const char *copy, const char *change)
     int code;
 
     mu_tool_say(protect->tool, "copying the data on %s", node);
-    (void)fflush(stdout);
     code = mu_data_run_job(protect, copy, true);
     code = code ? code : mu_protect_block_signals();
     if (!code && protect->data->has_group) {
@@ -122,7 +121,6 @@ transfer_run(struct mu_protect *protect, const char *copy, const char *change)
     }
     if (!code) {
         mu_tool_say(protect->tool, "copying the last changes, and restarting the service");
-        (void)fflush(stdout);
         code = mu_data_run_job(protect, change, false);
     }
     return code ? failure_report(protect) : MU_TOOL_OK;
