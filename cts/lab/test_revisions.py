@@ -168,16 +168,9 @@ class Revisions(LabTest):
         self.good("rollback", "-1", "--yes")
         self.assertEqual(self.configuration(), before)
 
-    def test_rollback_undoes_a_change_on_another_node_only_without_an_own_one(self):
-        before, revision = self.configuration(), self.same_everywhere()[0]["revision"]
-        change = ("configure", "property", "batch-limit=7")
-        self.good(*change, node="node2")
-        self.same_everywhere()
-        self.assertRegex(self.tool("rollback", "-1", "--yes").stderr, f"root@node2.*muster rollback {revision} --yes")
-        self.assertIn("batch-limit", self.configuration())
-        self.good("rollback", revision, "--yes", "-m", "undo")
-        self.same_everywhere()
-        self.good(*change, node="node2")
+    def test_rollback_warns_about_a_change_on_another_node(self):
+        before = self.configuration()
+        self.good("configure", "property", "batch-limit=7", node="node2")
         self.same_everywhere()
         self.assertIn("on another node", self.done("rollback", "-1", "--yes").stderr)
         self.assertEqual(self.configuration(), before)

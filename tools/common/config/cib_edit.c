@@ -580,9 +580,6 @@ change_ask(const struct mu_cib_edit *edit, struct mu_span text, bool is_whole, b
         (void)json_object_set_new(request, "review", mu_review_json_write_options(&options));
     }
     mu_client_sign(edit->tool, request);
-    if (edit->source == MU_SOURCE_ROLLBACK) {
-        (void)json_object_set_new(request, "program", json_string(MU_PRECONDITION_ROLLBACK_PROGRAM));
-    }
     *answer = (struct mu_client_answer){.takes_refusal = true};
     return mu_client_call(edit->tool, request, COMMIT_MS, answer);
 }

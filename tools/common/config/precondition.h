@@ -30,7 +30,4 @@ int mu_precondition_report_conflict(struct mu_tool *tool, const char *since);
 const char *mu_precondition_revision_author(struct mu_tool *tool, const json_t *revision);
 const char *mu_precondition_revision_time(struct mu_tool *tool, const json_t *revision);
 
-/* The program of a revision that a rollback has made. */
-#define MU_PRECONDITION_ROLLBACK_PROGRAM "muster (rollback)"
-
 #endif /* MU_TOOLS_COMMON_PRECONDITION_H */

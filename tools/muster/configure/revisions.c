@@ -21,9 +21,6 @@
 #include "tools/muster/commands.h"
 #include "tools/muster/configure/declare.h"
 
-/* An older change on this node is not attributed to the caller of a rollback. */
-static const int64_t OWN_CHANGE_MS = 3600000;
-
 /* A revision with its content, as the daemon told it. */
 struct told {
     json_t *json; /* Owned. */
@@ -473,25 +470,13 @@ is_submitted_by(const json_t *revision, const char *user)
            !mu_field_text_equals(revision, "program", MU_DRAIN_DIRECTOR_PROGRAM);
 }
 
-/* A script can repeatedly make a change on one node and undo it on another. */
-static bool
-might_await_rollback(const json_t *revision)
-{
-    int64_t at_ms;
-
-    return !mu_field_text_equals(revision, "program", MU_PRECONDITION_ROLLBACK_PROGRAM) &&
-           mu_time_parse(mu_field_text_or(revision, "at", ""), &at_ms) == 0 &&
-           mu_tool_now_ms() - at_ms < OWN_CHANGE_MS;
-}
-
 /* Several people can share an account, so a change on another node might not be the caller's. */
 static int
-other_node_check(struct mu_tool *tool, const struct told *told, const char *newest)
+other_node_warn(struct mu_tool *tool, const char *newest)
 {
     json_auto_t *answer = NULL;
     json_auto_t *hello = NULL;
     json_auto_t *nodes = NULL;
-    const char *other = NULL;
     int code = mu_client_get(tool, "revisions", &answer);
     const json_t *revisions = json_object_get(answer, "revisions");
 
@@ -499,35 +484,13 @@ other_node_check(struct mu_tool *tool, const struct told *told, const char *newe
     code = code ? code : mu_client_get(tool, "nodes", &nodes);
     for (size_t i = 0; !code && i < json_array_size(revisions); i++) {
         json_t *one = json_array_get(revisions, i);
-        const char *name = mu_field_text(one, "revision");
-        enum counting counting = SKIPPED;
 
-        if (!is_submitted_by(one, mu_field_text_or(hello, "user", ""))) {
-            continue;
+        if (mu_text_equal_or_null(mu_field_text(one, "revision"), newest) &&
+            is_submitted_by(one, mu_field_text_or(hello, "user", "")) &&
+            !mu_field_text_equals(one, "node", mu_field_text_or(nodes, "local", ""))) {
+            mu_tool_warn(tool, "this undoes a change that was made on another node: %s",
+                         title(tool, &(struct told){.json = one, .name = newest}));
         }
-        if (!mu_field_text_equals(one, "node", mu_field_text_or(nodes, "local", ""))) {
-            if (mu_text_equal_or_null(name, newest)) {
-                other = title(tool, &(struct told){.json = one, .name = name});
-            }
-        } else if (other && !might_await_rollback(one)) {
-            break;
-        } else if (other) {
-            code = counting_find(tool, revisions, i, &counting);
-        }
-        if (!code && counting == COUNTED && (tool->is_yes || !isatty(STDIN_FILENO))) {
-            return mu_diagnostic_refuse(
-                tool,
-                mu_text_make(&tool->arena,
-                             "cannot roll back to \"-1\": your last change on this node is %s, but "
-                             "a later one was made on another node (%s); nothing was changed; to "
-                             "undo the later one, run \"muster rollback %s --yes\"; otherwise "
-                             "choose from \"muster revisions\"",
-                             name, other, told->name),
-                false);
-        }
-    }
-    if (!code && other) {
-        mu_tool_warn(tool, "this undoes a change that was made on another node: %s", other);
     }
     return code;
 }
@@ -549,7 +512,7 @@ go_back(struct mu_tool *tool, const struct told *told, const struct undone *undo
             false);
     }
     if (!code && told->is_last) {
-        code = other_node_check(tool, told, undone->newest);
+        code = other_node_warn(tool, undone->newest);
     }
     code = code ? code : restore_limit(edit, undone);
     if (code) {
