@@ -11,6 +11,7 @@
 enum {
     ANSWERS_MS = 5000,
     RING_STEP_MS = 15000,
+    PROTECT_MS = 60000,
     DEVICES_MS = 60000, /* Fence devices are slow, and asked one by one. */
 };
 
@@ -26,6 +27,13 @@ is_concerned(const json_t *node, const struct mu_node_query *query)
                                                 : mu_field_text_equals(node, "name", query->node);
 }
 
+/* "muster protect" polls for hours while its copy loads the node; one late reply must not end it. */
+static int64_t
+request_wait_ms(const struct mu_node_query *query)
+{
+    return query && query->type == MU_NODE_QUERY_PROTECT ? PROTECT_MS : ANSWERS_MS;
+}
+
 /* One entry for each node, members first; '*ret_members' are to answer. */
 static int
 nodes_ask(struct mu_tool *tool, struct mu_connection *ipc, const struct mu_node_query *query,
@@ -34,7 +42,7 @@ nodes_ask(struct mu_tool *tool, struct mu_connection *ipc, const struct mu_node_
     struct mu_client_answer answer = {0};
     json_auto_t *remotes = json_array();
     int code = mu_client_ask_on(
-        tool, ipc, json_pack("{s:s}", "request", "nodes"), ANSWERS_MS, &answer);
+        tool, ipc, json_pack("{s:s}", "request", "nodes"), request_wait_ms(query), &answer);
 
     mu_field_foreach(node, answer.result, "nodes") {
         const char *name = mu_field_text(node, "name");
@@ -164,7 +172,7 @@ mu_machines_ask(struct mu_tool *tool, struct mu_connection *ipc,
 
     if (!code) {
         code = mu_client_ask_on(tool, ipc, mu_machines_request(tool, query),
-                                2 * ANSWERS_MS, &answer);
+                                2 * request_wait_ms(query), &answer);
         json_decref(answer.result);
     }
     if (!code) {
