@@ -108,8 +108,10 @@ class EveryCommand(LabTest):
                 elif status == 2 and name != "status":
                     self.assertTrue(json.loads(output)["error"])
 
-    def test_no_file_is_copied_without_encryption(self):
-        self.assertIn("Corosync would send them unencrypted", self.tool("cluster", "copy", "/etc/shells").stderr)
+    def test_a_copy_without_encryption_only_warns(self):
+        done = self.tool("cluster", "copy", "/etc/shells")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("Corosync sends the files unencrypted", done.stderr)
 
     def test_fields(self):
         self.assertEqual(self.document("resource", "locate", "a")["resources"], [

@@ -42,7 +42,7 @@ WITHOUT = {"top": "it is a full screen",
               for verb in ("promote", "discard", "replace", "grow")},
            "replay": "times and digests, in doc/operations/post-mortem.md",
            "fence disk": "a random UUID, in cts/tools/test_fence_disk.py",
-           "cluster copy": "an encrypted cluster, in cts/lab/test_copy.py",
+           "cluster copy": "files that differ, in cts/lab/test_copy.py",
            "cluster force-start": "a power loss, in cts/lab/test_minority.py",
            # These change machines: cts/lab/test_setup.py runs them.
            "cluster init": "a new machine", "cluster join": "another one",

@@ -38,14 +38,15 @@ encryption_check(const struct mu_copy *copy)
     json_auto_t *reply = NULL;
     int code = node_ask(copy->tool, &query, mu_field_text(copy->cluster, "local"), &reply);
 
-    if (code || mu_field_is_true(reply, "encrypted")) {
-        return code;
+    /* Such a cluster already sends the passwords of its configuration in the same way. */
+    if (!code && !mu_field_is_true(reply, "encrypted")) {
+        mu_tool_warn(
+            copy->tool, "%s",
+            json_object_get(reply, "encrypted")
+                ? "Corosync sends the files unencrypted; set crypto_cipher and crypto_hash in corosync.conf on all nodes, or use scp for private keys"
+                : "this node did not report whether Corosync encrypts the files; run \"muster check\"");
     }
-    return mu_tool_fail(
-        copy->tool, "cannot copy files: %s",
-        json_object_get(reply, "encrypted")
-            ? "Corosync would send them unencrypted; set crypto_cipher and crypto_hash in corosync.conf on all nodes, or use scp"
-            : "this node did not report whether Corosync encrypts its traffic; run \"muster check\"");
+    return code;
 }
 
 /* A directory counts under any rule, because the nodes can evaluate rules differently. */

@@ -8,7 +8,7 @@
  * _close(). A function that returns an exit code has printed its error.
  *
  * Invariants: all nodes get the content that _add_path() has read. Content travels only in the node
- * query COPY, which is neither logged nor recorded, and only if Corosync encrypts it. */
+ * query COPY, which is neither logged nor recorded. */
 
 #include "tools/common/cli/tool.h"
 #include "tools/copy/file.h"
