@@ -44,6 +44,8 @@ FILES = {
     "etc/systemd/system/report.timer": "[Timer]\nOnActiveSec=1d\n",
     "etc/systemd/system/store.service": SLEEPS,
     "etc/systemd/system/orders.service": SLEEPS + "StateDirectory=orders\n",
+    "etc/systemd/system/smbd.service": SLEEPS,
+    "etc/samba/smb.conf": "include = /etc/samba/shares.conf\n",
     "etc/systemd/system/spare.service": SLEEPS,
 }
 
@@ -224,6 +226,12 @@ class Protect(unittest.TestCase):
         output = self.one.run(f"{PROTECT} proxy --dry-run 2>&1")
         self.assertRegex(output, '"node2" will not count.*rejects the configuration')
         self.assertNotIn('"node1" will not count', output)
+
+    def test_5_a_default_configuration_causes_no_refusal(self):
+        self.one.run("touch /etc/samba/shares.conf; systemctl start smbd")
+        output = self.one.run(f"{PROTECT} smbd --dry-run 2>&1")
+        self.assertRegex(output, '"node2" will not count.*shares.conf not found')
+        self.assertNotIn("unfit", output)
 
     def test_5_local_data_counts_until_it_is_accepted(self):
         self.one.run("systemctl start orders; mkdir -p /var/lib/orders; echo 1 >/var/lib/orders/first")

@@ -111,6 +111,13 @@ class Inventory(unittest.TestCase):
         self.assertEqual({one["name"]: (one["use"], one["files"]) for one in found.values() if "use" in one},
                          {f"{self.top}/www": (1, 1), f"{self.top}/db": (3, 1)})
 
+    def test_many_sites_fit_in_a_reply(self):
+        roots = [os.path.dirname(self.write(f"{'site' * 5}{number}/page", "x")) for number in range(200)]
+        found = self.take(task={"active": True, "protected": True},
+                          config=self.write("app.conf", "".join(f"root {root};\n" for root in roots)))
+        self.assertLess(len(json.dumps(found, separators=",:")), 120 << 10)
+        self.assertIn("too many paths", found["file "]["skipped"])
+
     def test_network_file_system(self):
         root = os.path.dirname(self.write("www/page", "x"))
         table = self.write("mounts", f"server:/www {root} nfs4 rw 0 0\n")
@@ -127,6 +134,8 @@ class Inventory(unittest.TestCase):
         names = "a.crt", "b.crt", "old.crt"
         found = self.take(config=self.write("app.conf", "ssl_certificate_key a.key;\n" + "".join(
             f"ssl_certificate {name};\n" for name in names)))
+        self.assertEqual(["advisory" in found[f"file {self.top}/{name}"] for name in ("a.key", "app.conf")],
+                         [True, False])
         results = [found[f"certificate {self.top}/{name}"] for name in names]
         self.assertEqual([(one["keyed"], one.get("fault")) for one in results],
                          [(True, None), (False, None), (True, "has expired")])

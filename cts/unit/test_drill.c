@@ -64,6 +64,7 @@ static const struct {
     {APP, "data", "/d", FOUND, FOUND ", 'use': 2, 'partial': true", "failed"},
     {APP, "data", "/d", "'digest': 'a'", FOUND ", 'use': 2, 'digest': 'b'", "failed"},
     {APP, "data", "/d", "'digest': 'a'", FOUND ", 'use': 1, 'digest': 'b'", "warning"},
+    {APP, "data", "/d", "'partial': true", FOUND ", 'use': 1, 'names': 'a'", "partly tested"},
     {STATELESS, "data", "/d", "'digest': 'a'", FOUND ", 'use': 3, 'digest': 'b'", "warning"},
     {STATELESS, "data", "/d", "'names': 'a'", FOUND ", 'names': 'b', 'files': 1", "failed"},
     {APP, "certificate", "/c", FOUND, FOUND ", 'keyed': true", "failed"},

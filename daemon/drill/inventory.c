@@ -14,6 +14,7 @@
 
 enum {
     SUBJECTS_COUNT_MAX = 300,
+    SUBJECTS_SIZE_MAX = 119 << 10, /* The daemon rejects a reply above 120 KiB. */
     DETAIL_LENGTH_MAX = 1000,
     FILE_SIZE_MAX = 1 << 20,
     OUTPUT_SIZE_MAX = 256 << 10,
@@ -46,6 +47,12 @@ mu_inventory_add_subject(struct mu_inventory *inventory, const char *check, cons
         json_object_get(inventory->subjects, mu_text_make(inventory->arena, "%s %s", check, name));
 
     if (subject) {
+        if (need >= MU_DRILL_NEED_NAMED && !inventory->is_advisory) {
+            (void)json_object_del(subject, "advisory");
+        } else if (inventory->is_advisory &&
+                   mu_field_number(subject, "need") < MU_DRILL_NEED_NAMED) {
+            mu_field_set(subject, "advisory", json_true());
+        }
         if (need > mu_field_number(subject, "need")) {
             mu_field_set(subject, "need", json_integer(need));
         }
@@ -62,6 +69,9 @@ mu_inventory_add_subject(struct mu_inventory *inventory, const char *check, cons
         mu_inventory_add_skipped(inventory, check, "", "a name is not valid UTF-8");
     }
     mu_drill_set_text(subject, "origin", inventory->origin);
+    if (inventory->is_advisory || mu_names_is_among(check, "certificate data share")) {
+        mu_field_set(subject, "advisory", json_true());
+    }
     return subject;
 }
 
@@ -240,6 +250,28 @@ oom_protection_drop(void)
     }
 }
 
+/* A server with many sites must still get a result for the rest. */
+static void
+excess_subjects_drop(struct mu_inventory *inventory)
+{
+    const size_t total = json_dumpb(inventory->subjects, NULL, 0, JSON_COMPACT);
+    size_t size = total;
+    const char *key;
+    json_t *subject;
+    void *next;
+
+    json_object_foreach_safe(inventory->subjects, next, key, subject)
+    {
+        if (size > SUBJECTS_SIZE_MAX && mu_field_is_true(subject, "advisory")) {
+            size -= strlen(key) + json_dumpb(subject, NULL, 0, JSON_COMPACT);
+            (void)json_object_del(inventory->subjects, key);
+        }
+    }
+    if (size < total) {
+        mu_inventory_add_skipped(inventory, "file", "", "the resource refers to too many paths");
+    }
+}
+
 static json_t *
 inventory_collect(struct mu_inventory *inventory)
 {
@@ -265,6 +297,7 @@ inventory_collect(struct mu_inventory *inventory)
     mu_inventory_add_recorded_data(inventory);
     mu_inventory_add_certificates(inventory);
     mu_inventory_add_syntax_test(inventory);
+    excess_subjects_drop(inventory);
     json_decref(inventory->unit);
     return json_pack("{s:o}", "inventory", inventory->subjects);
 }

@@ -45,6 +45,8 @@ struct mu_inventory {
     MU_VEC(pid_t) pids;                /* Processes of the resource. */
     json_t *runtime;       /* By directory in /run: whether the start might create it. */
     const char *hosts;     /* The names in /etc/hosts; null: not read yet. */
+    bool is_advisory;      /* Subjects are being added as "advisory"; see drill/evaluate.h. */
+    int64_t scanned_ms;    /* The time that the scans of local data have taken. */
     bool has_dynamic_user; /* systemd creates the user when the unit starts. */
     bool has_socket_unit;  /* systemd listens for the service while it is stopped. */
     bool needs_automount;  /* A path was skipped, because an access would mount it. */

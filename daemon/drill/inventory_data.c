@@ -13,10 +13,13 @@
 #include "base/array.h"
 #include "daemon/drill/inventory.h"
 #include "model/names.h"
+#include "sys/clock.h"
 #include "sys/nss.h"
 
 /* These bound the work for one directory, because it is repeated every minute. */
 enum { ENTRIES_COUNT_MAX = 20000, SAMPLE_SIZE = 64 << 10, SAMPLES_SIZE_MAX = 8 << 20 };
+/* For all directories together, so that a slow disk cannot make the whole inventory time out. */
+enum { SCANS_MS = 30000 };
 
 /* These belong to the system or to many services, or have only state that a start rebuilds. */
 static const char no_data[] =
@@ -272,6 +275,7 @@ mu_inventory_add_data(struct mu_inventory *inventory, const char *path, enum mu_
     json_t *subject = mu_inventory_add_subject(inventory, "data", path, MU_DRILL_NEED_REQUIRED);
     struct scan scan = {.sample = mu_arena_new(inventory->arena, char, SAMPLE_SIZE)};
     char *const roots[] = {mu_arena_strdup(inventory->arena, path), NULL};
+    const int64_t origin_ms = mu_clock_now().ms - inventory->scanned_ms;
     size_t count = 0;
     FTS *tree;
 
@@ -280,6 +284,10 @@ mu_inventory_add_data(struct mu_inventory *inventory, const char *path, enum mu_
     }
     tree = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, entries_compare);
     for (FTSENT *entry; tree && count < ENTRIES_COUNT_MAX && (entry = fts_read(tree));) {
+        inventory->scanned_ms = mu_clock_now().ms - origin_ms;
+        if (inventory->scanned_ms > SCANS_MS) {
+            break;
+        }
         if (entry->fts_level > 0 &&
             (is_disposable(entry->fts_path) ||
              (entry->fts_info == FTS_D &&
@@ -301,6 +309,10 @@ mu_inventory_add_data(struct mu_inventory *inventory, const char *path, enum mu_
     (void)json_object_update_new(subject, json_pack("{s:b, s:i, s:I, s:b}", "exists", true, "use",
                                                     (int)use, "files", (json_int_t)scan.files_count,
                                                     "partial", count >= ENTRIES_COUNT_MAX));
+    if (inventory->scanned_ms > SCANS_MS) {
+        mu_field_set(subject, "partial", json_true());
+        return;
+    }
     mu_inventory_set_digest(subject, "names", scan.names);
     mu_inventory_set_digest(subject, "digest", scan.exact);
     mu_inventory_set_digest(subject, "neutral", scan.neutral);

@@ -435,6 +435,7 @@ void
 mu_inventory_add_paths(struct mu_inventory *inventory, const char *text, enum mu_drill_need need)
 {
     char *rest = mu_arena_strdup(inventory->arena, text);
+    const bool was_advisory = inventory->is_advisory;
     const char *keyword = "";
 
     for (const char *word; (word = strsep(&rest, DELIMITERS)) && *word != '#';) {
@@ -445,6 +446,7 @@ mu_inventory_add_paths(struct mu_inventory *inventory, const char *text, enum mu
         }
         if ((is_include || mu_inventory_matches(keyword, "ssl_certificate?(_key)")) &&
             inventory->base) {
+            inventory->is_advisory |= !is_include && *word != '/';
             word = mu_text_make(inventory->arena, "%s%s%s%s", *word == '/' ? "" : inventory->base,
                                 *word == '/' ? "" : "/", word,
                                 mu_inventory_matches(keyword, "*dir") ? "/*.c*nf" : "");
@@ -454,8 +456,10 @@ mu_inventory_add_paths(struct mu_inventory *inventory, const char *text, enum mu
                           mu_inventory_matches(keyword, "*@(Optional|if_exists)")
                               ? MU_DRILL_NEED_POSSIBLE
                               : need);
+            inventory->is_advisory = true;
             setting_examine(inventory, keyword, word);
         }
+        inventory->is_advisory = was_advisory;
         if (mu_names_is_among(keyword, "root DocumentRoot")) {
             document_root_examine(inventory, word);
         }

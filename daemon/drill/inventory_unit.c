@@ -223,7 +223,10 @@ default_configuration_add(struct mu_inventory *inventory, const char *unit)
 
     for (size_t i = 0; i < MU_COUNT(known); i++) {
         if (mu_inventory_matches(unit, known[i][0])) {
+            inventory->is_advisory = true;
             mu_inventory_add_path(inventory, known[i][1], MU_DRILL_NEED_POSSIBLE);
+            mu_inventory_add_referenced(inventory);
+            inventory->is_advisory = false;
         }
     }
 }
@@ -252,7 +255,6 @@ mu_inventory_add_unit(struct mu_inventory *inventory)
     inventory->has_dynamic_user = mu_drill_field_equals(properties, "DynamicUser", "yes");
     inventory->unit = json_incref(properties);
     directories_add(inventory, properties);
-    default_configuration_add(inventory, unit);
     mu_inventory_record_unit_data(inventory, unit, properties);
     json_object_foreach(properties, property, values)
     {
@@ -262,4 +264,6 @@ mu_inventory_add_unit(struct mu_inventory *inventory)
             property_add(inventory, properties, property, value);
         }
     }
+    mu_inventory_add_referenced(inventory);
+    default_configuration_add(inventory, unit);
 }

@@ -209,7 +209,7 @@ data_evaluate(const struct mu_drill_site *site, const json_t *own, const json_t 
     if (content_differs(own, active)) {
         return (struct outcome){level, "has other content than on the active node"};
     }
-    if (mu_field_is_true(active, "partial")) {
+    if (mu_field_is_true(active, "partial") || mu_field_is_true(own, "partial")) {
         return (struct outcome){level == FAILED ? FAILED : UNTESTED,
                                 "is local, and has too many files to compare"};
     }
@@ -389,7 +389,7 @@ untested_subjects_add(json_t *inventory, json_t *reference)
             mu_field_set(inventory, key,
                          json_pack("{s:s, s:s, s:s}", "check", check, "name",
                                    mu_drill_get_text(active, "name"), "skipped",
-                                   "the node runs an older release"));
+                                   "the node runs an older release, or has too many paths"));
         }
     }
 }

@@ -22,6 +22,8 @@
  *   digest, neutral                     checksums of the content, with and without the node's name
  *   use, files, names, partial          data: enum mu_drill_use; the number of files; a checksum
  *                                       of their paths; there are too many to compare them all
+ *   advisory                            "muster protect" admits a node despite a failure, because
+ *                                       release 0.4 did not require the subject
  *   keyed, source                       a certificate's key was found; what a share has mounted
  *
  * Invariant: a subject that was not examined is never reported as passed. */

@@ -459,14 +459,15 @@ mu_takeover_review_inventory(struct mu_takeover *takeover, struct mu_takeover_no
     checks = json_object_get(result, "checks");
     for (size_t i = 0; i < json_array_size(checks); i++) {
         const json_t *one = json_array_get(checks, i);
+        const char *key = mu_text_make(takeover->arena, "%s %s", mu_drill_get_text(one, "check"),
+                                       mu_drill_get_text(one, "subject"));
         const char *text =
-            mu_text_make(takeover->arena, "%s %s %s", mu_drill_get_text(one, "check"),
-                         mu_drill_get_text(one, "subject"), mu_drill_get_text(one, "text"));
+            mu_text_make(takeover->arena, "%s %s", key, mu_drill_get_text(one, "text"));
 
         /* The cluster notices by itself when one of these is corrected, so no ban is needed. */
         if (mu_drill_field_equals(one, "result", "failed") &&
-            mu_names_is_among(mu_drill_get_text(one, "check"),
-                              "certificate data share validate-all")) {
+            (mu_field_is_true(json_object_get(inventory, key), "advisory") ||
+             mu_drill_field_equals(one, "check", "validate-all"))) {
             takeover->lowers_tolerance = true;
             mu_takeover_add_finding(
                 takeover, MU_TAKEOVER_WARNING, NULL,
