@@ -101,10 +101,11 @@ class Inventory(unittest.TestCase):
         self.assertTrue(found[f"file {root}"]["group"] and found["user nobody"]["groups"])
 
     def test_local_data(self):
-        for name in "www/page", "www/error.log", "www/uploads/a", "spool/a", "logs/a", "db/table":
+        for name in "www/page", "www/error.log", "www/uploads/a", "spool/a", "logs/a", "db/table", \
+                "www/page~", "www/.page.swp", "url/a":
             self.write(name, "x")
         config = self.write("app.conf", f"root {self.top}/www;\nproxy_cache_path {self.top}/spool;\n"
-                                        f"pid {self.top}/app.pid;\n")
+                                        f"pid {self.top}/app.pid;\n<Location {self.top}/url>\n")
         prepare = f"cd {self.top}; echo $$ >app.pid; exec 4>>db/table 5>>spool/a 6>>logs/a 7<www/page"
         task = {"active": True, "protected": True, "provided": [f"{self.top}/www/uploads"]}
         found = self.take(prepare=prepare, task=task, config=config)

@@ -23,14 +23,15 @@ enum { SCANS_MS = 30000 };
 
 /* These belong to the system or to many services, or have only state that a start rebuilds. */
 static const char no_data[] =
-    "@(/|/@(root|home|home/+([!/])|opt|mnt|usr|usr/local|var|var/lib|var/spool|var/lib/misc)|"
+    "@(/|/@(root|home|home/+([!/])|opt|media|mnt|usr|usr/local|var|var/lib|var/spool|var/lib/misc)|"
     "/@(boot|dev|etc|proc|run|sys|tmp|var/cache|var/log|var/tmp)?(/*)|"
-    "/usr/!(local/*|share/nginx/html*)|/usr/local/@(*bin|etc|lib)?(/*)|/var/spool/@(squid*|postfix)|"
+    "/usr/!(local/*|share/nginx/html*)|/usr/local/@(*bin|etc|lib)?(/*)|/var/spool/@(squid*|postfix?(/pid))|"
     "/var/lib/@(apache2|chrony|containerd|haproxy|nginx|ntp*|php|postfix|sss|systemd|unbound|"
-    "varnish)?(/*)|/var/lib/@(docker|containers)?(/!(*volumes/*)))";
+    "letsencrypt|varnish)?(/*)|/var/lib/@(docker|containers)?(/!(*volumes/*)))";
 /* The last component of a path that is no data. */
 static const char disposable[] =
     "@(?(*[._-])log?(s)?([.-][0-9]*)|?(*[._-])cache?(s)|t?(e)mp|*.@(pid|lock|lck|out|err|tmp|pyc|before-muster)|"
+    "*~|.*.sw?|*.@(dpkg-*|rpmnew|rpmsave)|"
     "__pycache__|.muster-*|.git|acme-challenge|lost+found|index.nginx-debian.html)";
 
 static bool

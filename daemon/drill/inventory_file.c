@@ -31,6 +31,9 @@ static const char configuration[] =
 static const char per_host[] =
     "@(/etc/@(passwd|shadow|group|hosts|hostname|machine-id|fstab|mtab|resolv.conf|krb5.keytab|ssh/"
     "ssh_host_*|iscsi/initiatorname.iscsi)|*snakeoil*)";
+/* In Apache, nginx and HAProxy, the path after one of these words is part of a URL. */
+static const char before_url[] =
+    "@(Location|?(Script)Alias|ProxyPass*|Redirect*|^~|~|rewrite|path_beg|uri)";
 /* Their content refers to no file that a start needs. */
 static const char opaque[] = "*@(.pem|.crt|.key|/systemd/*|/init.d/*)";
 
@@ -425,7 +428,8 @@ setting_examine(struct mu_inventory *inventory, const char *keyword, const char 
         /* HAProxy loads all certificates of a directory, and the key beside a certificate. */
         glob_matches_add(inventory, mu_text_make(inventory->arena, "%s{%s*,.ke[y]}", path,
                                                  mu_inventory_matches(path, "*/") ? "" : "/"));
-    } else if (!mu_inventory_matches(path, configuration) && !mu_inventory_matches(path, written) &&
+    } else if (!mu_inventory_matches(keyword, before_url) &&
+               !mu_inventory_matches(path, configuration) && !mu_inventory_matches(path, written) &&
                !mu_inventory_matches(path, "*@(bin|/libexec)?(/*)")) {
         mu_inventory_record_data(inventory, path, MU_DRILL_USE_READ);
     }
