@@ -64,6 +64,8 @@ FILES = {
     # Locking its memory takes Corosync longer than the rest of its start.
     "etc/systemd/system/corosync.service.d/slow.conf":
         "[Service]\nPrivateTmp=no\nCapabilityBoundingSet=~CAP_IPC_LOCK CAP_SYS_RESOURCE\n",
+    # If a slow reload delays its authentication, systemd never connects to D-Bus again.
+    "etc/dbus-1/system.d/slow.conf": '<busconfig><limit name="auth_timeout">600000</limit></busconfig>\n',
     # The journal must survive a power cut.
     "etc/systemd/journald.conf.d/test.conf":
         "[Journal]\nStorage=volatile\nCompress=no\nReadKMsg=no\nForwardToConsole=yes\nTTYPath=/dev/hvc0\n",
