@@ -267,7 +267,6 @@ mu_drbd_cluster_read(struct mu_drbd_cluster *cluster, struct mu_drbd_facts *fact
     if (cluster->events) {
         (void)events_drain(cluster);
     }
-    /* The record must not be older than the peer's report, for rule 8. */
     if (!nodes_read(cluster) || (!(cluster->events && cluster->cib) && !record_read(cluster))) {
         return false;
     }

@@ -27,8 +27,7 @@ is_current(const struct mu_drbd_facts *facts)
     if (facts->holders != MU_DRBD_SELF) {
         return facts->evidence.is_trusted && !facts->is_split;
     }
-    return facts->evidence.is_trusted || facts->evidence.is_forced ||
-           (state->disk >= MU_DRBD_CONSISTENT && facts->is_peer_failed);
+    return facts->evidence.is_trusted || facts->evidence.is_forced;
 }
 
 enum mu_drbd_verdict

@@ -21,9 +21,8 @@
  *    trusted only from a comparison with the peer's disk until it stops being UpToDate.
  * 7. UpToDate is no such evidence: DRBD gives that state to any consistent disk that connects to a
  *    diskless peer (sanitize_state() in drbd_state.c).
- * 8. An untrusted copy is promoted only as the only holder, and only if the peer reports a failed
- *    disk. Otherwise the record can be late, or old after a forced start. One loss remains: after a
- *    resynchronization both disks fail before the next store, and only the first works again.
+ * 8. An untrusted copy is not promoted even as the only holder: the record can be late, or old
+ *    after a forced start. DRBD's metadata counts as a comparison if it has the peer as outdated.
  * 9. A copy is discarded only on request, and never that of a primary or of the only holder. */
 
 #include "agents/drbd/state.h"

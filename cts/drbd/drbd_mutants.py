@@ -30,7 +30,8 @@ MUTANTS = [
     mutant("6-trust", "facts->evidence.is_trusted && !", "state->disk >= MU_DRBD_CONSISTENT && !"),
     mutant("6-distrust", "is_trusted = state->disk == MU_DRBD_UP_TO_DATE &&", "is_trusted ="),
     mutant("7-diskless-peer", "state->peer_disk >= MU_DRBD_INCONSISTENT", "true"),
-    mutant("8-failed-peer", "facts->is_peer_failed", "true"),
+    mutant("8-failed-peer", "|| facts->evidence.is_forced",
+           "|| (state->disk >= MU_DRBD_CONSISTENT && facts->is_peer_failed)"),
     mutant("9-discard", "!(state->is_primary || facts->holders == MU_DRBD_SELF)", "true", "erased"),
 ]
 

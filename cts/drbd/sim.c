@@ -366,14 +366,6 @@ stop(struct node *node)
 static void
 disk_fail(struct node *node)
 {
-    const struct node *peer = node->peer;
-
-    /* This is the exception of rule 8: both disks fail while the record lacks the newer copy. */
-    if (node->disk.writes > peer->disk.writes &&
-        (world.holder == peer || peer->stored_holder == peer ||
-         (peer->delayed.base && peer->delayed.holder == peer))) {
-        return;
-    }
     node->disk.is_broken = true;
     node->state.disk = MU_DRBD_DISKLESS;
 }
