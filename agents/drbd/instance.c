@@ -19,6 +19,9 @@
 enum { LOCK_POLL_MS = 10, STATE_POLL_MS = 250, REQUEST_POLL_MS = 2000, PROCESS_MS = 10000 };
 enum { CONNECT_MS = 30000, HANDLER_START_MS = 10000, DRBD_MAJOR = 147 };
 
+/* It exceeds the 42 to 84 s for which a primary waits for a secondary whose disk hangs. */
+enum { DISK_HANG_MS = 120000 };
+
 /* The content of the state file. It outlives a package upgrade, so only append fields. */
 struct saved {
     int64_t waiting_ms;   /* Since when this secondary waits for the data of a member, or 0. */
@@ -26,6 +29,8 @@ struct saved {
     int64_t device_sectors;
     int64_t disk_sectors; /* At the last change of 'device_sectors'. */
     struct mu_drbd_evidence evidence;
+    uint32_t disk_activity;
+    int64_t stalled_ms; /* Since when the disk is busy with the same 'disk_activity', or 0. */
 };
 
 static bool
@@ -156,6 +161,16 @@ growth_detect(const struct mu_drbd_device *device, struct saved *saved)
     return disk > saved->disk_sectors;
 }
 
+static bool
+hang_detect(const struct mu_drbd_state *state, struct saved *saved)
+{
+    const bool is_stalled =
+        state->is_disk_busy && !state->is_suspended && state->disk_activity == saved->disk_activity;
+
+    saved->disk_activity = state->disk_activity;
+    return timer_update(&saved->stalled_ms, is_stalled) > DISK_HANG_MS;
+}
+
 bool
 mu_drbd_instance_observe(struct mu_drbd_instance *instance)
 {
@@ -177,6 +192,7 @@ mu_drbd_instance_observe(struct mu_drbd_instance *instance)
     is_unhandled = state->is_suspended && !lock_owner_find(instance, MU_DRBD_LOCK_HANDLER);
     facts->is_overdue = timer_update(&saved.waiting_ms, is_waiting) > CONNECT_MS;
     facts->is_handler_lost = timer_update(&saved.unhandled_ms, is_unhandled) > HANDLER_START_MS;
+    facts->is_disk_hung = hang_detect(state, &saved);
     facts->has_disk_grown = growth_detect(&instance->device, &saved);
     facts->evidence = saved.evidence;
     facts->evidence = saved.evidence = mu_drbd_policy_update_evidence(facts);

@@ -45,6 +45,7 @@ struct mu_drbd_facts {
     bool is_split;         /* DRBD has reported a split brain since the last connection. */
     bool is_overdue;       /* This secondary has waited too long for the data of a member. */
     bool is_handler_lost;  /* Writes have been suspended for a while, and no handler runs. */
+    bool is_disk_hung;     /* The disk has been busy for minutes, and has completed nothing. */
     bool has_disk_grown;
     bool manages_link; /* False outside a recurring monitor, and so in maintenance. */
     bool is_promotion_requested;

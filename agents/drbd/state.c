@@ -43,6 +43,18 @@ label_skip(const char *text, const char *label)
     return found && (!next_minor || found < next_minor) ? found + strlen(label) : "";
 }
 
+static uint32_t
+number_parse(const char *text, const char *label)
+{
+    const char *at = label_skip(text, label);
+    uint32_t number = 0;
+
+    for (at += strspn(at, " "); mu_scan_is_digit(*at); at++) {
+        number = number * 10 + (uint32_t)(*at - '0');
+    }
+    return number;
+}
+
 struct mu_drbd_state
 mu_drbd_state_parse(const char *proc, int minor)
 {
@@ -68,10 +80,10 @@ mu_drbd_state_parse(const char *proc, int minor)
     /* The flags follow the letter of the protocol, which can be a space. */
     at = label_skip(at, " ");
     state.is_suspended = *at && mu_scan_has_prefix(at + 1, " s");
-    at = label_skip(at, "sync'ed:");
-    for (at += strspn(at, " "); mu_scan_is_digit(*at) && state.progress < 100; at++) {
-        state.progress = state.progress * 10 + (*at - '0');
-    }
+    state.progress = (int)number_parse(at, "sync'ed:");
+    state.is_disk_busy = number_parse(at, " lo:") > 0;
+    state.disk_activity =
+        number_parse(at, " dw:") + number_parse(at, " dr:") + number_parse(at, " bm:");
     return state;
 }
 

@@ -7,6 +7,7 @@
  * Invariant: a disk state that is transient or not known here never counts as data. */
 
 #include <stdbool.h>
+#include <stdint.h>
 
 /* Ordered by the quality of the data. */
 enum mu_drbd_disk {
@@ -31,7 +32,9 @@ struct mu_drbd_state {
     enum mu_drbd_link link;
     enum mu_drbd_disk disk;
     enum mu_drbd_disk peer_disk;
-    int progress; /* Of a resynchronization, in percent. */
+    int progress;           /* Of a resynchronization, in percent. */
+    bool is_disk_busy;      /* Requests are pending on this node's disk. */
+    uint32_t disk_activity; /* It changes when the disk completes a request. */
 };
 
 bool mu_drbd_state_is_supported(const char *proc);

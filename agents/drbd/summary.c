@@ -54,6 +54,12 @@ problem_describe(struct mu_arena *arena, const struct mu_drbd_params *params,
                             "disk works again, or replace the disk and %s",
                             params->disk, command_format(arena, params, "replace", params->node));
     }
+    if (facts->is_disk_hung) {
+        return mu_text_make(
+            arena,
+            "disk %s does not respond; see \"journalctl -k\", and repair the disk or reset the node",
+            params->disk);
+    }
     if (facts->is_split && (has_peer || facts->holders == MU_DRBD_BOTH)) {
         return split_describe(arena, params, facts->holders);
     }
@@ -112,6 +118,12 @@ mu_drbd_summary_make(struct mu_arena *arena, const struct mu_drbd_params *params
         summary.state = "copying";
         summary.progress =
             mu_text_make(arena, "%d", state->progress / PROGRESS_STEP * PROGRESS_STEP);
+    }
+    /* The service cannot stop on a disk that hangs, so the move ends with a fencing. DRBD's
+     * disk-timeout would avoid that, but a request that completes later then corrupts memory. */
+    if (facts->is_disk_hung && state->is_primary) {
+        summary.state = "blocked";
+        summary.score = has_source && facts->holders != MU_DRBD_SELF ? "-INFINITY" : summary.score;
     }
     /* The primary has it too, so that a change of the role sets only one attribute. */
     summary.lag = mu_drbd_state_is_in_sync(state) ? "0" : NULL;

@@ -179,6 +179,26 @@ START_TEST(a_split_brain_waits_for_a_user)
 }
 END_TEST
 
+START_TEST(a_primary_whose_disk_hangs_yields_only_to_a_current_copy)
+{
+    struct mu_drbd_facts facts = {
+        .state = mu_drbd_state_parse(
+            "\n 0: cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----\n"
+            "    ns:9 nr:0 dw:100 dr:20 al:7 bm:3 lo:2 pe:0 ua:0 ap:2 ep:1 wo:f oos:0\n",
+            0),
+        .is_disk_hung = true};
+    const struct mu_drbd_summary got = mu_drbd_summary_make(&arena, &params, &facts);
+
+    ck_assert(facts.state.is_disk_busy);
+    ck_assert_uint_eq(facts.state.disk_activity, 123);
+    ck_assert_str_eq(got.state, "blocked");
+    ck_assert_str_eq(got.score, "-INFINITY");
+    ck_assert(strstr(got.problem, "/dev/y does not respond"));
+    facts.state.peer_disk = MU_DRBD_INCONSISTENT;
+    ck_assert_str_eq(mu_drbd_summary_make(&arena, &params, &facts).score, "10000");
+}
+END_TEST
+
 int
 main(void)
 {
@@ -195,6 +215,7 @@ main(void)
     tcase_add_test(tests, a_forced_promotion_ends_when_a_better_copy_connects);
     tcase_add_test(tests, no_loss_is_advised_while_the_peer_starts);
     tcase_add_test(tests, a_split_brain_waits_for_a_user);
+    tcase_add_test(tests, a_primary_whose_disk_hangs_yields_only_to_a_current_copy);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);
