@@ -194,13 +194,13 @@ promotion_attempt(struct mu_drbd_instance *instance, bool *is_stored)
                    ? -1
                    : OCF_ERR_GENERIC;
     }
+    needs_force = mu_drbd_policy_needs_force(facts, *is_stored);
     if (verdict == MU_DRBD_PERMIT_IF_STORED && !(*is_stored && facts->holders == MU_DRBD_SELF)) {
         *is_stored = mu_drbd_cluster_store(&instance->cluster, MU_DRBD_SELF);
         if (!*is_stored) {
             return -1;
         }
     }
-    needs_force = facts->evidence.is_forced && facts->state.disk < MU_DRBD_CONSISTENT;
     return mu_drbd_device_command(&instance->device, "primary", needs_force ? "--force" : NULL)
                ? OCF_SUCCESS
                : -1;

@@ -42,6 +42,17 @@ mu_drbd_policy_check_promotion(const struct mu_drbd_facts *facts)
     return MU_DRBD_PERMIT_IF_STORED;
 }
 
+bool
+mu_drbd_policy_needs_force(const struct mu_drbd_facts *facts, bool has_failed)
+{
+    if (facts->state.disk < MU_DRBD_CONSISTENT) {
+        return facts->evidence.is_forced;
+    }
+    /* The handler would agree, but drbdadm does not reach it after an error in any file of
+     * /etc/drbd.d, or after a change of the host name. */
+    return has_failed && facts->holders == MU_DRBD_SELF && facts->state.link != MU_DRBD_CONNECTED;
+}
+
 enum mu_drbd_verdict
 mu_drbd_policy_check_fence(const struct mu_drbd_facts *facts)
 {

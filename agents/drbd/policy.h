@@ -76,6 +76,9 @@ struct mu_drbd_evidence mu_drbd_policy_update_evidence(const struct mu_drbd_fact
 enum mu_drbd_step mu_drbd_policy_choose_step(const struct mu_drbd_facts *facts);
 enum mu_drbd_verdict mu_drbd_policy_check_promotion(const struct mu_drbd_facts *facts);
 
+/* Does a permitted promotion need --force? 'has_failed': DRBD has refused it after the store. */
+bool mu_drbd_policy_needs_force(const struct mu_drbd_facts *facts, bool has_failed);
+
 /* May the fence-peer handler report the peer as outdated? Reads only 'state' and 'holders'. */
 enum mu_drbd_verdict mu_drbd_policy_check_fence(const struct mu_drbd_facts *facts);
 

@@ -199,6 +199,19 @@ START_TEST(a_primary_whose_disk_hangs_yields_only_to_a_current_copy)
 }
 END_TEST
 
+START_TEST(only_the_holder_is_promoted_despite_a_broken_handler)
+{
+    struct mu_drbd_facts facts = facts_make(IN_SYNC, MU_DRBD_SELF);
+
+    ck_assert(!mu_drbd_policy_needs_force(&facts, true));
+    facts.state.link = MU_DRBD_CONNECTING;
+    ck_assert(!mu_drbd_policy_needs_force(&facts, false));
+    ck_assert(mu_drbd_policy_needs_force(&facts, true));
+    facts.holders = MU_DRBD_BOTH;
+    ck_assert(!mu_drbd_policy_needs_force(&facts, true));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -216,6 +229,7 @@ main(void)
     tcase_add_test(tests, no_loss_is_advised_while_the_peer_starts);
     tcase_add_test(tests, a_split_brain_waits_for_a_user);
     tcase_add_test(tests, a_primary_whose_disk_hangs_yields_only_to_a_current_copy);
+    tcase_add_test(tests, only_the_holder_is_promoted_despite_a_broken_handler);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);
