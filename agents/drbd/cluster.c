@@ -147,18 +147,6 @@ record_ensure(const struct mu_drbd_device *device, struct mu_doc_element *top)
     return record;
 }
 
-static enum mu_drbd_holders
-holders_parse(const struct mu_drbd_device *device, const char *names)
-{
-    if (mu_text_equal_or_null(names, device->params.node)) {
-        return MU_DRBD_SELF;
-    }
-    return !names || strstr(mu_text_make(device->arena, " %s ", names),
-                            mu_text_make(device->arena, " %s ", device->params.node))
-               ? MU_DRBD_BOTH
-               : MU_DRBD_OTHER;
-}
-
 static bool
 record_read(struct mu_drbd_cluster *cluster)
 {
@@ -172,8 +160,9 @@ record_read(struct mu_drbd_cluster *cluster)
     }
     top = configuration_parse(cluster, &doc);
     if (top) {
-        cluster->holders = holders_parse(
-            cluster->device, mu_doc_get(record_ensure(cluster->device, top).current, "value"));
+        cluster->holders = mu_drbd_params_parse_holders(
+            cluster->device->arena, &cluster->device->params,
+            mu_doc_get(record_ensure(cluster->device, top).current, "value"));
     }
     mu_doc_free(doc);
     return cluster->cib != NULL;

@@ -125,6 +125,26 @@ mu_drbd_params_parse(struct mu_arena *arena, const struct mu_drbd_settings *sett
     return hosts_parse(arena, settings, ret_params, err);
 }
 
+static bool
+is_listed(struct mu_arena *arena, const char *names, const char *node)
+{
+    return !names || strstr(mu_text_make(arena, " %s ", names), mu_text_make(arena, " %s ", node));
+}
+
+enum mu_drbd_holders
+mu_drbd_params_parse_holders(struct mu_arena *arena, const struct mu_drbd_params *params,
+                             const char *names)
+{
+    /* The handler does not know the name of the peer. */
+    const bool has_peer = params->peer ? is_listed(arena, names, params->peer)
+                                       : !mu_text_equal_or_null(names, params->node);
+
+    if (!is_listed(arena, names, params->node)) {
+        return MU_DRBD_OTHER;
+    }
+    return has_peer ? MU_DRBD_BOTH : MU_DRBD_SELF;
+}
+
 const char *
 mu_drbd_params_format_endpoint(struct mu_arena *arena, const struct mu_ip *address, int port,
                                char separator)

@@ -6,6 +6,7 @@
  *
  * Invariant: a valid value needs no escaping in a resource file or in a shell command. */
 
+#include "agents/drbd/policy.h"
 #include "base/arena.h"
 #include "base/errbuf.h"
 #include "base/ip.h"
@@ -61,6 +62,11 @@ const char *mu_drbd_params_find_disk(struct mu_arena *arena, const char *text, c
 /* Sets 'id', 'node', 'resource' and 'minor' also if another value is invalid: a stop needs them. */
 bool mu_drbd_params_parse(struct mu_arena *arena, const struct mu_drbd_settings *settings,
                           struct mu_drbd_params *ret_params, struct mu_errbuf *err);
+
+/* Parses the names in the record; null means both nodes. A former peer does not count. */
+enum mu_drbd_holders mu_drbd_params_parse_holders(struct mu_arena *arena,
+                                                  const struct mu_drbd_params *params,
+                                                  const char *names);
 
 /* Returns "ipv4", 'separator' and "ADDRESS:PORT", or the same for IPv6. */
 const char *mu_drbd_params_format_endpoint(struct mu_arena *arena, const struct mu_ip *address,

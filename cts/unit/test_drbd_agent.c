@@ -212,6 +212,18 @@ START_TEST(only_the_holder_is_promoted_despite_a_broken_handler)
 }
 END_TEST
 
+START_TEST(a_former_peer_is_no_holder)
+{
+    ck_assert_int_eq(mu_drbd_params_parse_holders(&arena, &params, NULL), MU_DRBD_BOTH);
+    ck_assert_int_eq(mu_drbd_params_parse_holders(&arena, &params, "a b"), MU_DRBD_BOTH);
+    ck_assert_int_eq(mu_drbd_params_parse_holders(&arena, &params, "b old"), MU_DRBD_SELF);
+    ck_assert_int_eq(mu_drbd_params_parse_holders(&arena, &params, "a bb"), MU_DRBD_OTHER);
+    params.peer = NULL;
+    ck_assert_int_eq(mu_drbd_params_parse_holders(&arena, &params, "a b"), MU_DRBD_BOTH);
+    ck_assert_int_eq(mu_drbd_params_parse_holders(&arena, &params, "b"), MU_DRBD_SELF);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -230,6 +242,7 @@ main(void)
     tcase_add_test(tests, a_split_brain_waits_for_a_user);
     tcase_add_test(tests, a_primary_whose_disk_hangs_yields_only_to_a_current_copy);
     tcase_add_test(tests, only_the_holder_is_promoted_despite_a_broken_handler);
+    tcase_add_test(tests, a_former_peer_is_no_holder);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);
