@@ -46,6 +46,8 @@ property enable-acl=true
 """
 CLIENT = 'import events, json, sys; print(json.dumps(events.Muster(60).ask("review", **json.load(sys.stdin))))'
 FENCE = "drbd-fence-by-handler-r0-mirror"
+MIRROR = ('primitive copy ocf:muster:drbd params resource=r minor=9 port=7788 secret=s disk=/dev/old'
+          ' hosts="node1=192.0.2.1 node2=192.0.2.2" meta target-role=Stopped')
 
 
 class Review(LabTest):
@@ -217,6 +219,13 @@ class Review(LabTest):
     def case_data_record(self):
         self.add_fenced_mirror()
         return self.delete, FENCE
+
+    def case_mirror_disk(self):
+        self.load(MIRROR)
+        self.good("--wait", "resource", "param", "copy", "set", "disk", "/dev/new")
+        self.assertIn("an old copy", self.tool("--yes", "rollback", "-1").stderr)
+        self.assertIn("/dev/new", self.configuration())
+        return self.update, MIRROR
 
     def case_drain_writes(self):
         self.add_database()

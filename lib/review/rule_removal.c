@@ -240,3 +240,47 @@ mu_rule_check_data_record(struct mu_review *review)
         documents_compare(review, records_report);
     }
 }
+
+/* Returns null unless the resource is a mirror. */
+static const char *
+mirror_param_get(const struct mu_review *review, const struct mu_config *config, uint32_t index,
+                 const char *name)
+{
+    const struct mu_params_context context = {
+        .config = config, .resource = index, .now_ms = review->host.now_ms};
+
+    return index != MU_CONFIG_NONE &&
+                   mu_text_equal_or_null(config->resources[index].type, "drbd") &&
+                   mu_text_equal_or_null(config->resources[index].provider, "muster")
+               ? mu_params_lookup_param(&context, name)
+               : NULL;
+}
+
+/* Two disks that have been replaced still form a valid mirror, with old data. */
+void
+mu_rule_check_mirror_disk(struct mu_review *review)
+{
+    static const char *const names[] = {"disk", "hosts"};
+
+    for (uint32_t i = 0; review->former && i < review->former->resources_count; i++) {
+        const char *id = review->former->resources[i].id;
+
+        for (size_t j = 0; j < MU_COUNT(names); j++) {
+            const char *before = mirror_param_get(review, review->former, i, names[j]);
+            const char *after =
+                before ? mirror_param_get(review, review->config,
+                                          mu_config_find_resource(review->config, id), names[j])
+                       : NULL;
+
+            if (after && !mu_text_equal(before, after)) {
+                const char *message = mu_text_make(
+                    review->arena,
+                    "parameter \"%s\" of resource \"%s\" would change, so the mirror can return to an old copy, and acknowledged writes can be lost",
+                    names[j], id);
+
+                mu_rule_report(review, id, message)->remedies.advice =
+                    "keep the current value, and change it with \"muster mirror replace\"";
+            }
+        }
+    }
+}
