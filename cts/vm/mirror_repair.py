@@ -132,7 +132,7 @@ class Scenarios:
         refuse(self.one, "muster mirror promote shop node2 --yes", "muster resource move")
         refuse(self.one, "muster mirror replace shop node1 --disk /dev/vdb --yes", "is the primary")
         refuse(self.one, "muster mirror replace shop node2 --disk /dev/vdb --yes", "too small")
-        refuse(self.one, "muster mirror replace shop node2 --disk /dev/absent --yes", "No such file")
+        refuse(self.one, "muster mirror replace shop node2 --disk /dev/sdz --yes", "(?s)after a reboot.*No such file")
         for preview in "attach", "overwrite":
             self.two.set_disk_failed(True)
             self.write(self.one, preview)

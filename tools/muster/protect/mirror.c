@@ -2,9 +2,11 @@
 #include "tools/muster/protect/mirror.h"
 
 #include "base/ip.h"
+#include "base/scan.h"
 #include "doc/doc_query.h"
 #include "model/names.h"
 #include "sys/clock.h"
+#include "tools/common/cli/diagnostic.h"
 #include "tools/common/client/live.h"
 #include "whatif/inject.h"
 
@@ -164,6 +166,18 @@ mu_mirror_check_unused(const struct mu_mirror *mirror, const char *node)
             disk, node, disk);
     }
     return MU_TOOL_OK;
+}
+
+void
+mu_mirror_check_path(const struct mu_mirror *mirror, const char *disk)
+{
+    if (disk && (mu_scan_has_prefix(disk, "/dev/sd") || mu_scan_has_prefix(disk, "/dev/nvme") ||
+                 mu_scan_has_prefix(disk, "/dev/dm-"))) {
+        mu_tool_warn(
+            mirror->tool,
+            "%s can name another disk after a reboot, and the node then has no copy; prefer a logical volume, or a link in /dev/disk/by-partlabel or /dev/disk/by-path",
+            disk);
+    }
 }
 
 int

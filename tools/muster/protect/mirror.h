@@ -46,4 +46,7 @@ MU_NODISCARD int mu_mirror_await_state(const struct mu_mirror *mirror, const cha
 /* Gives the node a promotion score in the snapshot of the preview. */
 void mu_mirror_predict_score(const struct mu_mirror *mirror, const char *node, const char *score);
 
+/* Warns if the name of the disk depends on the order of detection. Accepts null. */
+void mu_mirror_check_path(const struct mu_mirror *mirror, const char *disk);
+
 #endif /* MU_TOOLS_MUSTER_PROTECT_MIRROR_H */

@@ -359,6 +359,7 @@ copy_replace(struct repair *repair)
     const bool keeps_disk = is_same && node_is(repair, "attached");
     int code = mu_mirror_add_host(mirror, repair->protect.takeover.holder);
 
+    mu_mirror_check_path(mirror, disk);
     mu_field_set(mirror->disks, repair->node,
                  json_string(disk ? disk : mu_field_text(mirror->disks, old)));
     if (is_new) {

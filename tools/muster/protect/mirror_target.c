@@ -108,6 +108,7 @@ params_choose(struct mu_mirror *mirror)
             "the nodes have no free DRBD minor, or no free TCP port from %d to %d; put several services on one mirror",
             MU_DRBD_PORT_FIRST, MU_DRBD_PORT_LAST);
     }
+    mu_mirror_check_path(mirror, protect->data->disk);
     code = disks_check(mirror, "check-disk");
     return code ? code : mu_mirror_run_action(mirror, "probe", NULL);
 }
