@@ -23,6 +23,8 @@
  *    diskless peer (sanitize_state() in drbd_state.c).
  * 8. An untrusted copy is not promoted even as the only holder: the record can be late, or old
  *    after a forced start. DRBD's metadata counts as a comparison if it has the peer as outdated.
+ *    That flag is stale if the disk fails just as a resynchronization ends; only the next store
+ *    then excludes the copy.
  * 9. A copy is discarded only on request, and never that of a primary or of the only holder. */
 
 #include "agents/drbd/state.h"
