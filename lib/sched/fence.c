@@ -3,8 +3,10 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "model/device.h"
+#include "model/replication_mark.h"
 #include "sched/action.h"
 #include "sched/explain.h"
 #include "sched/node_state.h"
@@ -242,6 +244,46 @@ resources_order(struct mu_sched *sched, struct mu_sched_action *fence)
     }
 }
 
+static bool
+is_frozen_mirror(struct mu_sched *sched, const struct mu_sched_resource *resource, uint32_t node)
+{
+    const struct mu_config_resource *config =
+        resource->config == MU_STATE_NONE ? NULL : &sched->config->resources[resource->config];
+    const char *name;
+
+    if (!config || !mu_text_equal_or_null(config->type, "drbd") ||
+        !mu_text_equal_or_null(config->provider, "muster")) {
+        return false;
+    }
+    name = mu_text_make(sched->arena, MU_REPLICATION_MARK_STATE "%s", config->id);
+    return mu_text_equal_or_null(mu_node_state_attribute(sched, node, name), "blocked");
+}
+
+/* A mirror suspends its I/O until the lost node is fenced. An earlier stop, such as after a failed
+ * health check, would time out, and the healthy node would be fenced too. */
+static void
+frozen_stops_order(struct mu_sched *sched, struct mu_sched_action *fence)
+{
+    if (sched->nodes[fence->node].is_online || sched->nodes[fence->node].is_remote) {
+        return;
+    }
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        const struct mu_sched_node *node = &sched->nodes[i];
+        const bool is_frozen =
+            !node->is_unclean &&
+            MU_ANY(one, node->running.items, node->running.count, is_frozen_mirror(sched, *one, i));
+
+        for (size_t j = 0; is_frozen && j < sched->actions.count; j++) {
+            struct mu_sched_action *action = sched->actions.items[j];
+
+            if (action->node == i && action->verb == MU_VERB_STOP && action->resource &&
+                !action->resource->is_fence_device) {
+                (void)mu_order_edge(sched, fence, action, MU_ORDER_ORDERED);
+            }
+        }
+    }
+}
+
 /* Pacemaker takes nodes in the order of their names. A guest that comes before its host does not
  * see the host's fencing, and waits for the stop that it implies: later, but as safe. */
 static bool
@@ -408,6 +450,7 @@ mu_fence_run(struct mu_sched *sched)
             }
             mu_action_require(action);
             resources_order(sched, action);
+            frozen_stops_order(sched, action);
             if (i == sched->coordinator) {
                 coordinator_down = action;
                 continue;
