@@ -242,6 +242,7 @@ mu_drbd_instance_publish(struct mu_drbd_instance *instance, const struct mu_drbd
            mu_drbd_cluster_set(cluster, MU_REPLICATION_MARK_PROBLEM, summary->problem) &&
            mu_drbd_cluster_set(cluster, MU_REPLICATION_MARK_STATE, summary->state) &&
            mu_drbd_cluster_set(cluster, MU_REPLICATION_MARK_LAG, summary->lag) &&
+           mu_drbd_cluster_set(cluster, MU_REPLICATION_MARK_FREEZES, summary->freezes) &&
            mu_drbd_cluster_set(cluster, MU_REPLICATION_MARK_PROGRESS, summary->progress) &&
            mu_drbd_cluster_set(cluster, MU_REPLICATION_MARK_NOTICE, summary->notice);
 }

@@ -127,6 +127,7 @@ mu_drbd_summary_make(struct mu_arena *arena, const struct mu_drbd_params *params
     }
     /* The primary has it too, so that a change of the role sets only one attribute. */
     summary.lag = mu_drbd_state_is_in_sync(state) ? "0" : NULL;
+    summary.freezes = state->is_suspended || state->link == MU_DRBD_CONNECTED ? "true" : NULL;
     if (facts->has_disk_grown) {
         summary.notice = mu_text_make(
             arena, "a disk has grown; when both disks are larger, run \"muster mirror grow %s\"",

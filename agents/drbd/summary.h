@@ -16,6 +16,7 @@ struct mu_drbd_summary {
     const char *lag;
     const char *progress;
     const char *problem;
+    const char *freezes;
     const char *notice;
 };
 

@@ -15,6 +15,7 @@ AGENT = """#!/bin/sh
 enter() {
     echo $1 >/run/role
     [ $OCF_RESOURCE_TYPE = drbd ] || attrd_updater -n replication-state-disk -U $2
+    [ $OCF_RESOURCE_TYPE = drbd ] || attrd_updater -n replication-freezes-disk -U true
 }
 case $1 in
 start) enter 0 sync; crm_attribute --promotion -v 10000 ;;
@@ -26,11 +27,20 @@ meta-data) echo '<resource-agent name="mirror"><version>1.1</version><parameters
 <action name="promote" timeout="20s"/><action name="demote" timeout="20s"/></actions></resource-agent>' ;;
 esac
 """
+# Its storage is frozen while /run/frozen exists.
+SERVICE = """#!/bin/sh
+case $1 in
+start) touch /run/app ;;
+stop) echo stop >>/run/stops; [ ! -e /run/frozen ] && rm -f /run/app ;;
+monitor) [ -e /run/app ] || exit 7; [ ! -e /run/frozen ] ;;
+meta-data) echo '<resource-agent name="app"><version>1.1</version><parameters/><actions/></resource-agent>' ;;
+esac
+"""
 CONFIGURATION = """primitive power stonith:fence_lab params pcmk_host_list="node1 node2"
 primitive disk ocf:lab:{}
 clone mirror disk meta promotable=true clone-max=2
 primitive files ocf:heartbeat:Dummy
-primitive app ocf:heartbeat:Dummy
+primitive app ocf:lab:app op monitor interval=1s meta migration-threshold=1 failure-backoff=1s
 group shop files app meta resource-stickiness=100 hold-time=0
 colocation with-primary inf: shop mirror:Promoted
 order after-promotion Mandatory: mirror:promote shop:start
@@ -53,6 +63,7 @@ class Reported(LabTest):
     @classmethod
     def prepare_lab(cls):
         cls.lab.install_agent(cls.agent, AGENT)
+        cls.lab.install_agent("app", SERVICE)
         cls.lab.muster("node1", "configure", "load", "update", "--force", "-",
                        text=CONFIGURATION.format(cls.agent))
 
@@ -102,6 +113,26 @@ class Reported(LabTest):
         done = self.tool("node", "standby", "node1", "--dry-run")
         self.assertIn(self.warning, done.stdout + done.stderr)
 
+    def confirm_loss(self):
+        self.good("node", "clearstate", "--yes", "node2")
+
+    # It runs last, because node2 stays off.
+    def test_writes_resume_after_a_slow_fencing(self):
+        self.lab.fence_mode("fail")
+        self.lab.cut("node2")
+        self.lab.wait(lambda: "node2" in self.tool("fence", "history").stdout, "a fencing is tried")
+        self.lab.shell("node1", ": >/run/stops; touch /run/frozen")
+        self.lab.wait(lambda: self.resource("app")["failed"], "the monitor fails")
+        for verb in ("-v on", "-D"):
+            self.lab.shell("node1", f"{PCMK} crm_attribute -N node1 -l reboot -n standby {verb}")
+            self.lab.wait(lambda: "frozen" in self.tool("why", "app").stdout, "the stop waits")
+        self.assertEqual(self.lab.shell("node1", "rm /run/frozen; cat /run/stops"), "")
+        self.confirm_loss()
+        self.lab.wait(lambda: self.lab.shell("node1", "cat /run/stops"), "the recovery begins")
+        self.lab.wait(lambda: (app := self.resource("app"))["nodes"] and not app["failed"], "it works")
+        self.assert_on("node1")
+        self.assertEqual(self.lab.shell("node1", "cat /run/stops").split(), ["stop"])
+
 
 class Inferred(Reported):
     agent = "drbd"
@@ -109,15 +140,11 @@ class Inferred(Reported):
     current = {"master-disk": "10000"}
     warning = "only current copy"
 
-    # It runs last, because node2 stays off.
-    def test_writes_resume_after_a_slow_fencing(self):
-        self.lab.fence_mode("fail")
-        self.lab.cut("node2")
-        self.lab.wait(lambda: "node2" in self.tool("fence", "history").stdout, "a fencing is tried")
+    def confirm_loss(self):
         self.lab.shell("node1", f"({PCMK} cibadmin -C -o constraints -X '{FENCE}'; echo $? >/run/exit)"
                                 " </dev/null >/dev/null 2>&1 &")
         self.assertIn("not known to be down", self.tool("resource", "stop", "app").stderr)
-        self.good("node", "clearstate", "--yes", "node2")
+        super().confirm_loss()
         self.lab.wait(lambda: self.lab.shell("node1", "cat /run/exit || true").strip() == "0",
                       "the handler succeeds")
 

@@ -128,6 +128,9 @@ START_TEST(each_state_has_its_score_and_remedy)
 
     ck_assert_str_eq(got.state, want->state);
     ck_assert_str_eq(got.score, want->score);
+    ck_assert_pstr_eq(got.freezes, want->minor == FROZEN || facts.state.link == MU_DRBD_CONNECTED
+                                       ? "true"
+                                       : NULL);
     ck_assert(want->remedy ? got.problem && strstr(got.problem, want->remedy) : !got.problem);
     ck_assert_int_eq(mu_drbd_policy_choose_step(&facts), want->step);
 }

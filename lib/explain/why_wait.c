@@ -217,6 +217,11 @@ reason_of(const struct mu_why_waits *waits, uint32_t action,
     if (first->kind == MU_ACTION_FENCE && first->task != MU_TASK_FENCE_ON) {
         const struct mu_status_node *target = &why->snapshot->status->nodes[first->node];
 
+        if ((then->task == MU_TASK_STOP || then->task == MU_TASK_DEMOTE) && !target->is_remote &&
+            then->node != first->node &&
+            MU_ANY(id, then->after, then->after_count, &why->plan->actions[*id] == first)) {
+            return "its storage might be frozen until then";
+        }
         return mu_lease_read_status(target).wait_ms > 0 || target->is_armed
                    ? "the resource might be active there until the node's lease expires"
                    : "the resource might still be active there";

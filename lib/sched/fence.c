@@ -5,14 +5,17 @@
 
 #include "base/array.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "model/device.h"
 #include "model/replication_mark.h"
 #include "sched/action.h"
 #include "sched/explain.h"
+#include "sched/linbit.h"
 #include "sched/node_state.h"
 #include "sched/notify.h"
 #include "sched/order.h"
 #include "sched/remote.h"
+#include "sched/ties.h"
 
 /* While everything is unmanaged nobody is shot. */
 static bool
@@ -244,42 +247,78 @@ resources_order(struct mu_sched *sched, struct mu_sched_action *fence)
     }
 }
 
-static bool
-is_frozen_mirror(struct mu_sched *sched, const struct mu_sched_resource *resource, uint32_t node)
+static const char *
+report_read(struct mu_sched *sched, const struct mu_sched_resource *primary, const char *prefix)
 {
-    const struct mu_config_resource *config =
-        resource->config == MU_STATE_NONE ? NULL : &sched->config->resources[resource->config];
-    const char *name;
+    const char *id = sched->config->resources[primary->config].id;
 
-    if (!config || !mu_text_equal_or_null(config->type, "drbd") ||
-        !mu_text_equal_or_null(config->provider, "muster")) {
-        return false;
-    }
-    name = mu_text_make(sched->arena, MU_REPLICATION_MARK_STATE "%s", config->id);
-    return mu_text_equal_or_null(mu_node_state_attribute(sched, node, name), "blocked");
+    return mu_node_state_attribute(sched, primary->running_on.items[0],
+                                   mu_text_make(sched->arena, "%s%s", prefix, id));
 }
 
-/* A mirror suspends its I/O until the lost node is fenced. An earlier stop, such as after a failed
- * health check, would time out, and the healthy node would be fenced too. */
-static void
-frozen_stops_order(struct mu_sched *sched, struct mu_sched_action *fence)
+/* Writes hang as soon as the peer is lost, which is before the agent can report them as blocked. */
+static bool
+is_frozen_primary(struct mu_sched *sched, const struct mu_sched_resource *resource,
+                  const struct mu_sched_node *target)
 {
-    if (sched->nodes[fence->node].is_online || sched->nodes[fence->node].is_remote) {
+    bool is_peer_lost;
+
+    if (resource->kind != MU_RESOURCE_PRIMITIVE || resource->config == MU_STATE_NONE ||
+        resource->role != MU_ROLE_PROMOTED || resource->running_on.count != 1 ||
+        !mu_state_is_well(&sched->nodes[resource->running_on.items[0]])) {
+        return false;
+    }
+    is_peer_lost =
+        !target->status->is_member && MU_ANY(peer, target->running.items, target->running.count,
+                                             (*peer)->config == resource->config);
+    if (!mu_value_bool(report_read(sched, resource, MU_REPLICATION_MARK_FREEZES), false)) {
+        return is_peer_lost && !(sched->flags & MU_SCHED_BARE) &&
+               mu_linbit_may_freeze(sched->config, resource->config);
+    }
+    return is_peer_lost || mu_text_equal_or_null(
+                               report_read(sched, resource, MU_REPLICATION_MARK_STATE), "blocked");
+}
+
+static void
+tied_stops_defer(struct mu_sched *sched, const struct mu_sched_resource *primary,
+                 const uint32_t *ties, struct mu_sched_action *fence)
+{
+    const uint32_t tie = ties[primary->config];
+
+    /* The site that gets a ticket does not wait for this fencing. */
+    if (MU_ANY(one, sched->resources.items, sched->resources.count,
+               (*one)->tickets.count > 0 && (*one)->config != MU_STATE_NONE &&
+                   ties[(*one)->config] == tie)) {
         return;
     }
-    for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        const struct mu_sched_node *node = &sched->nodes[i];
-        const bool is_frozen =
-            !node->is_unclean &&
-            MU_ANY(one, node->running.items, node->running.count, is_frozen_mirror(sched, *one, i));
+    for (size_t i = 0; i < sched->actions.count; i++) {
+        struct mu_sched_action *action = sched->actions.items[i];
+        const struct mu_sched_resource *owner = action->resource;
 
-        for (size_t j = 0; is_frozen && j < sched->actions.count; j++) {
-            struct mu_sched_action *action = sched->actions.items[j];
+        if ((action->verb == MU_VERB_STOP || action->verb == MU_VERB_DEMOTE) &&
+            action->node == primary->running_on.items[0] && owner &&
+            owner->kind == MU_RESOURCE_PRIMITIVE && !owner->is_fence_device &&
+            owner->config != MU_STATE_NONE && ties[owner->config] == tie) {
+            (void)mu_order_edge(sched, fence, action, MU_ORDER_ORDERED);
+        }
+    }
+}
 
-            if (action->node == i && action->verb == MU_VERB_STOP && action->resource &&
-                !action->resource->is_fence_device) {
-                (void)mu_order_edge(sched, fence, action, MU_ORDER_ORDERED);
-            }
+/* A stop on storage that is frozen until 'fence' succeeds would fail, and have the healthy node
+ * fenced too. Without quorum, that is the right outcome. */
+static void
+frozen_stops_defer(struct mu_sched *sched, struct mu_sched_action *fence)
+{
+    const struct mu_sched_node *target = &sched->nodes[fence->node];
+    const uint32_t *ties = NULL;
+
+    if (target->is_remote || (!sched->is_quorate && sched->quorum_policy != MU_QUORUM_IGNORE)) {
+        return;
+    }
+    for (size_t i = 0; i < sched->resources.count; i++) {
+        if (is_frozen_primary(sched, sched->resources.items[i], target)) {
+            ties = ties ? ties : mu_ties_find(sched->arena, sched->config);
+            tied_stops_defer(sched, sched->resources.items[i], ties, fence);
         }
     }
 }
@@ -450,7 +489,7 @@ mu_fence_run(struct mu_sched *sched)
             }
             mu_action_require(action);
             resources_order(sched, action);
-            frozen_stops_order(sched, action);
+            frozen_stops_defer(sched, action);
             if (i == sched->coordinator) {
                 coordinator_down = action;
                 continue;

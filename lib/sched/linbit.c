@@ -18,6 +18,15 @@ mu_linbit_is_agent(const struct mu_config_resource *resource)
            !mu_text_equal_or_null(resource->provider, "muster");
 }
 
+bool
+mu_linbit_may_freeze(const struct mu_config *config, uint32_t primitive)
+{
+    return mu_linbit_is_agent(&config->resources[primitive]) &&
+           !MU_ANY(one, config->locations, config->locations_count,
+                   mu_scan_has_prefix(one->id, MU_HOOK_DRBD_FENCE_PREFIX) &&
+                       one->resource == mu_config_outermost(config, primitive));
+}
+
 /* A node that is diskless on purpose has one point less than a node with a disk. */
 static bool
 has_grade(struct mu_arena *arena, const struct mu_linbit_instance *instance, enum grade grade)

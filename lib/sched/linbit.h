@@ -13,6 +13,9 @@
 
 bool mu_linbit_is_agent(const struct mu_config_resource *resource);
 
+/* Returns whether 'primitive' has LINBIT's agent, and its handler has not banned the peer yet. */
+bool mu_linbit_may_freeze(const struct mu_config *config, uint32_t primitive);
+
 struct mu_linbit_instance {
     struct mu_params_context context;
     int32_t score;
