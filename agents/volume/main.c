@@ -388,7 +388,7 @@ stop(const struct agent *agent)
     if (device.number != 0 && !mu_release_run(&release)) {
         return exit_reason_print(
             OCF_ERR_GENERIC,
-            "cannot unmount volume %s: the kernel, systemd or a blocked process still uses it; check for swap files, socket units and hung I/O",
+            "cannot unmount volume %s: the kernel, systemd or a blocked process still uses it; check for hung I/O with \"journalctl -k\"",
             agent->root);
     }
     (void)rmdir(agent->root);

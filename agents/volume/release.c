@@ -3,8 +3,10 @@
 
 #include <dirent.h>
 #include <glob.h>
+#include <libgen.h>
 #include <linux/fs.h>
 #include <linux/loop.h>
+#include <mntent.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -13,6 +15,7 @@
 #include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/swap.h>
 #include <sys/syscall.h>
 #include <syslog.h>
 #include <unistd.h>
@@ -23,19 +26,20 @@
 #include "sys/file_io.h"
 #include "sys/spawn.h"
 
-enum { POLL_MS = 10, HELPER_MS = 10000, ARENA_SIZE = 1 << 30 };
+enum { POLL_MS = 10, HELPER_MS = 10000, OUTPUT_SIZE_MAX = 1 << 20, ARENA_SIZE = 1 << 30 };
 
 /* The stages escalate, and the last one is repeated. */
 static const struct stage {
     int signal;
     int wait_ms;
-    bool detaches; /* No new process can then enter the file system. */
+    bool stops_sockets; /* Their paths must still be mounted. */
+    bool detaches;      /* No new process can then enter the file system. */
     bool renews_mount_points;
     bool is_last_resort;
 } STAGES[] = {
     {SIGTERM, .wait_ms = 200},
     {SIGHUP, .wait_ms = 1000}, /* An interactive shell ignores SIGTERM. */
-    {SIGKILL, .wait_ms = 200},
+    {SIGKILL, .wait_ms = 200, .stops_sockets = true},
     {SIGKILL, .wait_ms = 200, .detaches = true},
     {SIGKILL, .wait_ms = 2000, .detaches = true, .renews_mount_points = true},
     {SIGKILL, .wait_ms = 1000, .detaches = true, .is_last_resort = true},
@@ -109,6 +113,34 @@ has_mount(const struct work *work, dev_t device, int process_fd)
     const mu_mounts all = mu_mounts_read(work->arena, process_fd, "mountinfo");
 
     return MU_ANY(one, all.items, all.count, one->device == device);
+}
+
+/* systemd listens on behalf of socket units, and cannot be killed. A socket's file might have been
+ * deleted, so its directory decides. */
+static void
+socket_units_stop(const struct work *work)
+{
+    static const char *const list[] = {"systemctl", "list-sockets", "--full", "--no-legend", NULL};
+    const struct mu_spawn_limits limits = {.timeout_ms = HELPER_MS, .size_max = OUTPUT_SIZE_MAX};
+    struct mu_text_buffer output;
+
+    mu_text_buffer_init(&output, work->arena);
+    if (mu_spawn_capture(&(struct mu_spawn){.argv = list}, &limits, &output) != 0) {
+        return;
+    }
+    for (char *line; (line = strsep(&output.data, "\n"));) {
+        char *rest = NULL;
+        char *path = strtok_r(line, " ", &rest);
+        const char *unit = path && *path == '/' ? strtok_r(NULL, " ", &rest) : NULL;
+        const char *const stop[] = {"systemctl", "stop", "--", unit, NULL};
+
+        if (unit && mu_text_equal_or_null(strrchr(unit, '.'), ".socket") &&
+            mu_mounts_locate(AT_FDCWD, dirname(path)).device == work->release->device) {
+            syslog(LOG_WARNING, "stopping unit %s, which keeps volume %s busy", unit,
+                   work->release->root);
+            (void)!mu_spawn_run(&(struct mu_spawn){.argv = stop}, HELPER_MS);
+        }
+    }
 }
 
 static void
@@ -190,6 +222,25 @@ loops_detach(const struct work *work)
         (void)close(fd);
     }
     globfree(&found);
+}
+
+/* The list escapes a path as a mount table does. */
+static void
+swaps_disable(const struct mu_release *release)
+{
+    FILE *list = setmntent("/proc/swaps", "re");
+
+    if (!list) {
+        return;
+    }
+    for (const struct mntent *one; (one = getmntent(list));) {
+        if (mu_mounts_locate(AT_FDCWD, one->mnt_fsname).device == release->device) {
+            syslog(LOG_WARNING, "disabling swap file %s, which keeps volume %s busy",
+                   one->mnt_fsname, release->root);
+            (void)swapoff(one->mnt_fsname);
+        }
+    }
+    (void)endmntent(list);
 }
 
 static void
@@ -300,7 +351,11 @@ mu_release_run(const struct mu_release *release)
                 mount_point_renew(release->directories[i]);
             }
         }
+        if (work.stage->stops_sockets) {
+            socket_units_stop(&work);
+        }
         processes_evict(&work, release->device);
+        swaps_disable(release);
         loops_detach(&work);
         nfsd_evict(&work);
         is_released = unmount_try(&work, work.stage->wait_ms);

@@ -101,6 +101,15 @@ class Volume(LabTest):
         self.assertEqual([self.is_alive(pid) for pid in pids], [True, False])
         self.sh(f"rm {WWW}/local")
 
+    def test_a_stop_disables_a_swap_file(self):
+        swap = f"{DB}/swap file"
+        self.call("start")
+        self.sh(f"umask 77; head -c 64K /dev/zero >'{swap}'; mkswap '{swap}'")
+        done = self.lab.run("node1", "swapon", swap, check=False)
+        self.stop()
+        if done.returncode:
+            self.skipTest(done.stderr)
+
     def test_it_is_mounted_once(self):
         self.call("start")
         self.call("start")
