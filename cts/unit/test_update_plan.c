@@ -529,6 +529,15 @@ START_TEST(the_only_current_copy_must_stay)
 }
 END_TEST
 
+START_TEST(the_last_instance_of_linbit_can_be_drained)
+{
+    cluster_start(2, DATABASE("linbit:drbd") "location away dbs -inf: n2\n");
+    scores_set("10000", NULL, NULL);
+    ck_assert(mu_replication_list(&arena, input.snapshot, NULL).items[0].is_promoted);
+    ck_assert_ptr_null(mu_replication_check_drain(&arena, input.snapshot, "n1").harm);
+}
+END_TEST
+
 START_TEST(a_third_drbd_node_can_be_unknown)
 {
     cluster_start(3, DATABASE("linbit:drbd"));
@@ -964,6 +973,7 @@ main(void)
     tcase_add_test(tcase, the_command_waits_for_the_next_synchronous_standby);
     tcase_add_loop_test(tcase, the_only_current_copy_must_stay, 0,
                         sizeof(mirrors) / sizeof(mirrors[0]));
+    tcase_add_test(tcase, the_last_instance_of_linbit_can_be_drained);
     tcase_add_test(tcase, a_third_drbd_node_can_be_unknown);
     tcase_add_loop_test(tcase, a_replica_must_catch_up, 0, sizeof(agents) / sizeof(agents[0]));
     tcase_add_loop_test(tcase, an_assumed_downtime_is_marked, 0, 3);

@@ -412,7 +412,10 @@ clone_drain_check(const struct reader *reader, const mu_replications *list,
             cause = mu_text_make(reader->arena, "on node \"%s\", %s", one->node, obstacle);
         }
     }
-    if (has_successor && current > primary->required) {
+    /* Release 0.4 drained the last instance of LINBIT's agent, and its stop loses no write. */
+    if ((has_successor && current > primary->required) ||
+        (placed == 0 &&
+         mu_linbit_is_agent(&reader->snapshot->config->resources[primary->place->primitive]))) {
         return (struct mu_replication_drain){0};
     }
     return (struct mu_replication_drain){mu_text_make(reader->arena,
