@@ -151,8 +151,11 @@ mirror_review(struct mu_protect *protect)
                one->level == MU_TAKEOVER_REFUSAL)) {
         return code;
     }
+    /* An interrupted command leaves its own maintenance behind. */
     idle = MU_FIND(node, takeover->nodes.items, takeover->nodes.count,
-                   node->is_standby || node->is_in_maintenance);
+                   node->is_standby ||
+                       (node->is_in_maintenance &&
+                        !mu_protect_find_object(protect->edit->doc, protect->data->hold_id)));
     if (idle) {
         return mu_tool_fail(
             protect->tool,
