@@ -6,8 +6,8 @@
  *
  * A task is a JSON object with an "action" of main.c, and with the fields id (of the volume),
  * directories, units, disk, uuid, device (the agent's parameter), path (that device as a file),
- * source, mirror, files (their count), owners, and configured (the cluster has the volume). A
- * failure has "error".
+ * source, mirror, files (their count), owners, holder (the node with the files), and configured
+ * (the cluster has the volume). A failure has "error".
  *
  * From the claim of the disk to the commit, and during the way back, a node keeps a record: the
  * task, its phase, the units that were running, and the suffix of the originals.

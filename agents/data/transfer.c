@@ -64,11 +64,15 @@ stage_mount(struct mu_data_task *task)
            mu_data_check(task, mount(path, STAGE, MU_VOLUME_TYPE, MS_NOATIME, NULL), "mount", path);
 }
 
+/* The removal of the mount point detaches it in the namespaces that have copied it meanwhile. */
 static bool
 stage_unmount(struct mu_data_task *task)
 {
-    return umount(STAGE) == 0 || errno == EINVAL || errno == ENOENT ||
-           mu_data_check(task, -1, "unmount", STAGE);
+    if (umount(STAGE) < 0 && errno != EINVAL && errno != ENOENT) {
+        return mu_data_check(task, -1, "unmount", STAGE);
+    }
+    (void)rmdir(STAGE);
+    return true;
 }
 
 static bool

@@ -6,6 +6,10 @@
  * to that node. */
 #include "tools/muster/protect/data.h"
 
+#include <limits.h>
+#include <unistd.h>
+
+#include "base/path.h"
 #include "tools/common/cli/field.h"
 
 bool
@@ -167,6 +171,25 @@ copy_announce(struct mu_protect *protect, const char *where)
                      directories_join(protect, ", "), mu_data_to_mib(protect->data->size), where));
 }
 
+/* The user's shell would stay in the outdated original or, on the way back, be killed. */
+static int
+working_directory_check(const struct mu_protect *protect)
+{
+    const char *path = getcwd(mu_arena_new(&protect->tool->arena, char, PATH_MAX), PATH_MAX);
+
+    mu_field_foreach_in(one, protect->data->directories)
+    {
+        if (path && protect->takeover.holder->is_local &&
+            mu_path_contains(json_string_value(one), path)) {
+            return mu_tool_fail(
+                protect->tool,
+                "cannot move directory \"%s\", which contains the working directory; run \"cd /\", and repeat the command",
+                json_string_value(one));
+        }
+    }
+    return MU_TOOL_OK;
+}
+
 static int
 data_preview(struct mu_protect *protect)
 {
@@ -192,7 +215,7 @@ data_preview(struct mu_protect *protect)
         mu_protect_announce_step(protect, "require-data", NULL,
                                  "let the units start only where the data is mounted");
     }
-    return MU_TOOL_OK;
+    return mu_data_moves_in(protect) ? working_directory_check(protect) : MU_TOOL_OK;
 }
 
 /* systemd reloads before the commit, because a reload delays the probes. */
@@ -257,7 +280,7 @@ data_preview_undo(struct mu_protect *protect)
         mu_protect_announce_step(protect, "release-disk", NULL,
                                  "release the disk without erasing it");
     }
-    return MU_TOOL_OK;
+    return mu_data_moves_out(protect) ? working_directory_check(protect) : MU_TOOL_OK;
 }
 
 static int

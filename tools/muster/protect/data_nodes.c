@@ -31,6 +31,9 @@ task_set(struct mu_protect *protect, const char *action)
                   data->kind == MU_DATA_MIRROR ? data->device : data->disk, "source", data->source,
                   "mirror", data->kind == MU_DATA_MIRROR, "configured", data->is_configured,
                   "files", (json_int_t)data->files_count, "owners", data->owners));
+    if (protect->takeover.holder) {
+        mu_field_set(protect->setup, "holder", json_string(protect->takeover.holder->name));
+    }
 }
 
 static int

@@ -200,15 +200,30 @@ volume_read(struct mu_protect *protect)
     return directories_adopt(protect, directories_read(protect, data->id));
 }
 
+static bool
+is_omitted(const struct mu_protect *protect, const char *name)
+{
+    return mu_status_find_node(protect->snapshot->status, name) != MU_CONFIG_NONE &&
+           !MU_ANY(node, protect->takeover.nodes.items, protect->takeover.nodes.count,
+                   mu_text_equal(node->name, name));
+}
+
 /* Until the service is stopped for it, an interrupted command can be replaced by another one. */
 static int
 record_adopt(struct mu_protect *protect)
 {
     struct mu_data *data = protect->data;
     const char *disk = mu_field_text(data->record, "disk");
+    const char *holder = mu_field_text_or(data->record, "holder", "");
 
     if (data->is_configured || !data->record) {
         return MU_TOOL_OK;
+    }
+    if (is_omitted(protect, holder)) {
+        return mu_tool_reject(
+            protect->tool, MU_TOOL_FAILED, "--nodes",
+            "an interrupted command might have left the disk mounted on node \"%s\"; include that node, or run \"muster unprotect %s\"",
+            holder, protect->name);
     }
     data->is_switched = data->phase > MU_DATA_CLAIMED;
     if (data->directories && !mu_text_equal_or_null(disk, data->disk)) {
