@@ -77,15 +77,23 @@ job_await(struct mu_data_task *task)
 static bool
 status_read(struct mu_data_task *task)
 {
-    const int fd = open(MU_DATA_RUN_DIRECTORY, O_RDONLY | O_CLOEXEC);
+    const int fd = open(MU_DATA_LOCK, O_RDONLY | O_CREAT | O_CLOEXEC, 0400);
 
     if (fd < 0) {
-        return mu_data_check(task, fd, "open", MU_DATA_RUN_DIRECTORY);
+        return mu_data_check(task, fd, "open", MU_DATA_LOCK);
     }
     mu_field_set(task->reply, "locked", json_boolean(flock(fd, LOCK_SH | LOCK_NB) < 0));
     (void)close(fd);
     mu_field_set(task->reply, "record", json_incref(task->record));
     return true;
+}
+
+static bool
+lock_grant(struct mu_data_task *task)
+{
+    const uid_t uid = (uid_t)mu_field_number(task->request, "uid");
+
+    return mu_data_check(task, lchown(MU_DATA_LOCK, uid, 0), "change the owner of", MU_DATA_LOCK);
 }
 
 static bool
@@ -135,6 +143,7 @@ action_run(struct mu_data_task *task, bool is_in_job)
         bool is_job;
     } actions[] = {
         {"status", status_read, false},
+        {"grant-lock", lock_grant, false},
         {"inspect", node_inspect, false},
         {"measure", mu_data_measure, false},
         {"compare-owners", mu_data_compare_owners, false},

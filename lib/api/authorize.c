@@ -406,17 +406,6 @@ config_authorize(struct mu_acl_view *view, struct mu_request *change, struct mu_
     return rc;
 }
 
-/* The other setup programs overwrite disks and move arbitrary directories. */
-static bool
-is_storage_setup(const struct mu_node_query *query)
-{
-    json_auto_t *task =
-        query->type == MU_NODE_QUERY_PROTECT ? json_loads(query->text, 0, NULL) : NULL;
-    const json_t *setup = json_object_get(task, "setup");
-
-    return setup && !mu_field_text_equals(setup, "agent", "postgresql");
-}
-
 /* READ and WRITE were checked when the request was admitted. */
 static int
 node_query_authorize(const struct mu_authorize_client *client, const char *name,
@@ -435,12 +424,6 @@ node_query_authorize(const struct mu_authorize_client *client, const char *name,
                            mu_state_level(client->state) < MU_FEATURE_PROCEDURE))) {
         mu_errbuf_set(err, "not supported while a node runs release 0.3 or older; upgrade all "
                            "nodes, and check with \"muster version\"");
-        return -EACCES;
-    }
-    if (client->who->uid != 0 && is_storage_setup(&query)) {
-        mu_errbuf_set(
-            err,
-            "permission denied: only root can set up or move the data of a service; run the command as root");
         return -EACCES;
     }
     if (permission == MU_NODE_PERMISSION_ROOT && client->who->uid != 0) {

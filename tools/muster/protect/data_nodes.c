@@ -31,6 +31,7 @@ task_set(struct mu_protect *protect, const char *action)
                   data->kind == MU_DATA_MIRROR ? data->device : data->disk, "source", data->source,
                   "mirror", data->kind == MU_DATA_MIRROR, "configured", data->is_configured,
                   "files", (json_int_t)data->files_count, "owners", data->owners));
+    mu_field_set(protect->setup, "uid", json_integer(geteuid()));
     if (protect->takeover.holder) {
         mu_field_set(protect->setup, "holder", json_string(protect->takeover.holder->name));
     }
@@ -155,6 +156,13 @@ conflict_refuse(struct mu_protect *protect, const char *node)
         node);
 }
 
+static bool
+is_local(const struct mu_takeover *takeover, const struct mu_takeover_node *node)
+{
+    (void)takeover;
+    return node->is_local;
+}
+
 /* Each command locks its own node before it tests the others, so at most one of two continues. */
 int
 mu_data_lock_nodes(struct mu_protect *protect)
@@ -169,10 +177,13 @@ mu_data_lock_nodes(struct mu_protect *protect)
             protect->tool,
             "cannot move the data from here; run the command on one of the service's nodes");
     }
-    protect->lock = fopen(MU_DATA_RUN_DIRECTORY, "re");
+    code = mu_data_run_action(protect, "grant-lock", is_local);
+    if (code) {
+        return code;
+    }
+    protect->lock = fopen(MU_DATA_LOCK, "re");
     if (!protect->lock) {
-        return mu_tool_fail(protect->tool, "cannot open \"%s\": %s", MU_DATA_RUN_DIRECTORY,
-                            strerror(errno));
+        return mu_tool_fail(protect->tool, "cannot open \"%s\": %s", MU_DATA_LOCK, strerror(errno));
     }
     if (flock(fileno(protect->lock), LOCK_EX | LOCK_NB) < 0) {
         return conflict_refuse(protect, local->name);

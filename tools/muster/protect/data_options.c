@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Determines the data of a service from the options, the configuration and the nodes' records. */
 
-#include <unistd.h>
-
 #include "base/path.h"
 #include "doc/doc_query.h"
 #include "tools/common/cli/arguments.h"
@@ -267,16 +265,10 @@ mu_data_open(struct mu_protect *protect, bool is_undo)
     data->mirror_id = mu_text_make(arena, "%s-mirror", protect->name);
     data->hold_id = mu_text_make(arena, "%s-data-transfer", protect->name);
     code = is_undo ? MU_TOOL_OK : options_read(protect);
-    is_needed = data->directories || mu_protect_find_object(protect->edit->doc, data->hold_id);
     code = code ? code : volume_read(protect);
+    is_needed = data->directories || mu_protect_find_object(protect->edit->doc, data->hold_id);
     protect->takeover.directories = data->directories;
-    /* Other users than root can still change the address and the check. */
-    is_needed |=
-        data->is_configured && (is_undo || geteuid() == 0 || protect->takeover.is_unit_new ||
-                                protect->nodes_option || protect->is_stateless);
-    if (!code && (is_needed || geteuid() == 0)) {
-        code = mu_data_read_records(protect);
-    }
+    code = code ? code : mu_data_read_records(protect);
     if (code || !(is_needed || data->phase > MU_DATA_CLAIMED ||
                   (is_undo && (data->record || data->has_mirror)))) {
         protect->data = NULL;

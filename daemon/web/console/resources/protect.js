@@ -31,9 +31,9 @@ const commandOf = ({units, ...options}) => ["muster", "protect", ...units,
   ...Object.entries(options).flatMap(([name, value]) =>
     value === true ? `--${name}` : [value || []].flat().flatMap(one => [`--${name}`, one]))].map(quote).join(" ");
 
-/* Root cannot log in to the console. */
 const drawCommand = fields => fields.data && el("div", null,
-  el("p", null, "Only root may move data. Run this command on the node that has the data; it shows a preview first."),
+  el("p", null, "The console must run on one of the service's nodes, and waits ten minutes. " +
+    "For a longer copy, or to complete one, run this command there:"),
   el("pre", {id: "protect-command", tabindex: 0}, commandOf(fields)));
 
 const describe = answer => answer?.steps?.length > 0 && el("section", {class: "change-section"},

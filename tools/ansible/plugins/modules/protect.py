@@ -37,7 +37,7 @@ options:
     default: false
   force: {type: bool, default: false, description: "Exclude unsuitable nodes, and accept risks."}
   data:
-    description: The directories that fail over with the service. Run the task as root on one of its nodes.
+    description: The directories that fail over with the service. Run the task on one of its nodes.
     type: list
     elements: str
   disk:
