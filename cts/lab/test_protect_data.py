@@ -21,6 +21,7 @@ SHOP = "muster protect shop --yes"
 DATA = "--data /srv/db --data /srv/www/"
 PROTECT = f"{SHOP} {DATA} --disk /dev/shared"
 UNPROTECT = "muster unprotect shop --yes"
+AS_HELPER = "setpriv --reuid helper --regid helper --init-groups"
 KILL_JOB = "systemctl kill -s KILL muster-data"
 FILES = {
     "etc/systemd/system/shop.service": """[Unit]
@@ -142,7 +143,8 @@ class Data(unittest.TestCase):
     def test_1_bad_input_changes_nothing(self):
         self.refused(PROTECT, "fencing")
         self.one.run("muster --wait configure primitive power stonith:fence_dummy params pcmk_host_list=node1,node2")
-        self.one.run("ln -s db /srv/link; ln -s shared /dev/lonely; useradd -G muster helper")
+        self.one.run("ln -s db /srv/link; ln -s shared /dev/lonely; useradd -G muster helper;"
+                     " useradd -G muster-view viewer")
         state = "muster configure show; cksum </dev/shared; systemctl show shop -p MainPID; ls /srv"
         before = self.one.run(state)
         for arguments, reason in (
@@ -156,7 +158,8 @@ class Data(unittest.TestCase):
                 (f"{DATA} --disk /dev/own --disk-type shared", "is not the same device")):
             with self.subTest(arguments):
                 self.refused(f"{SHOP} {arguments}", reason)
-        self.refused(f"runuser -u helper -- {PROTECT}", "only root")
+        self.refused(f"runuser -u viewer -- {PROTECT}", "permission denied")
+        self.refused(f"cd /srv/db/a; {PROTECT}", "working directory")
         own = f"{SHOP} {DATA} --disk /dev/own --disk-type shared"
         for fault, command, reason, repair in (
                 ("mkfs.ext4 -q /dev/own", own, '"node2" has a signature (ext4)', "blkid -p /dev/own"),
@@ -193,8 +196,11 @@ class Data(unittest.TestCase):
 
     def test_3_a_killed_command_is_undone(self):
         self.hook("unit-stop", "sh /opt/change")
-        self.kill_at("switch-in", PROTECT)
+        self.hook("rsync", "systemd-run -pType=forking unshare -m setsid -f sleep infinity")
+        self.kill_at("switch-in", f"{AS_HELPER} {PROTECT}")
         self.assert_serves(self.one, True)
+        self.one.run("! runuser -u viewer cat /run/muster-data.lock")
+        self.refused(f"{PROTECT} --nodes node2", 'mounted on node "node1"', self.two)
         self.hook("unit-stop", "sh /opt/change")
         self.two.run(UNPROTECT)
         self.assert_serves(self.one, False)
@@ -208,14 +214,14 @@ class Data(unittest.TestCase):
         self.one.run(f"rm -f /run/ran-claim; {PROTECT} >/dev/null 2>&1 & echo $! >/run/command")
         self.one.wait("test -e /run/ran-claim", "the first command")
         self.refused(PROTECT, 'is running on node "node1"', self.two)
-        self.refused(UNPROTECT, 'is running on node "node1"')
-        self.one.run("rm /run/ran-claim; flock /run/muster-data true")
+        self.refused(f"{AS_HELPER} {UNPROTECT}", 'is running on node "node1"')
+        self.one.run("rm /run/ran-claim; flock /run/muster-data.lock true")
 
         count = "awk '/^rchar/ { print $2 }' /proc/$(systemctl show --value -p MainPID muster-data)/io"
         self.hook("unit-stop", f"sh /opt/change; {count} >/run/read")
         self.hook("unit-start", f"{count} >>/run/read")
         for step in "require", "unclaim":
-            self.kill_at(step, PROTECT)
+            self.kill_at(step, f"{AS_HELPER} {PROTECT}")
         self.two.run("rm -f /etc/systemd/system/shop.service.d/*")
         self.assertFalse(json.loads(self.two.run(f"{PROTECT} --dry-run --format json")).get("unchanged"))
         self.two.run(f"{PROTECT} --wait")
@@ -228,14 +234,16 @@ class Data(unittest.TestCase):
         self.assertIn("nothing to change", self.one.run(f"{PROTECT} 2>&1"))
         self.refused(f"{PROTECT} --data /srv/more", "cannot add directory")
         self.refused(f"{SHOP} {DATA} --disk /dev/small", "not the existing volume")
-        self.refused(f"runuser -u helper -- {UNPROTECT}", "only root")
+        self.refused(f"cd /srv/www; {UNPROTECT}", "working directory")
         self.assertIn("leave their data on its disk", self.one.run("muster cluster destroy --all --dry-run"))
 
     def test_5_the_data_moves_and_returns(self):
         # A package upgrade on the standby writes to the bare directory, and starts the unit.
         self.two.run("muster --wait resource maintenance shop on && echo new >/srv/db/upgrade && systemctl start shop"
                      " && ! systemctl is-active shop && muster --wait resource maintenance shop off")
+        self.one.run("systemd-run -u stray --socket-property=ListenStream=/run/muster-volumes/shop-data/socket true")
         self.two.run("muster --wait resource move shop node2")
+        self.one.run("! systemctl is-active stray.socket")
         self.assert_serves(self.two, True, self.one)
         self.assertNotIn("/dev/loop", self.one.run("grep 'srv\\|muster-[dv]' /proc/mounts", check=False))
         self.kill_at("copy-out", UNPROTECT, self.two)
@@ -247,7 +255,7 @@ class Data(unittest.TestCase):
         self.kill_at("switch-out", UNPROTECT, self.two)
         self.refused(PROTECT, 'first run "muster unprotect shop"')
         self.kill_at("release", UNPROTECT, self.two)
-        self.one.run(f"{UNPROTECT} --wait")
+        self.one.run(f"{AS_HELPER} {UNPROTECT} --wait")
         self.assert_serves(self.two, False)
         self.assertEqual(self.two.run("cat /srv/db.before-muster/upgrade; systemctl is-enabled shop"), "new\nenabled")
         self.assertNotIn("shop", self.one.run("muster configure show"))
