@@ -60,7 +60,7 @@ class Guest:
         ip("tuntap", "add", f"tap{node}", "mode", "tap")
 
     def make_data_disk(self) -> list[str]:
-        return make_disk(Path(f"{self.base}-data"), 64)
+        return make_disk(Path(f"{self.base}-data"), 512)
 
     def start(self) -> None:
         self.kill()

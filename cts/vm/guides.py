@@ -5,8 +5,9 @@
 Usage: [MUSTER_PACKAGES=DIR] guides.py [Guides.test_NAME]
 
 The guests are node1 and node2, which form a cluster, and a third machine that the page names
-(192.0.2.3). Each has the empty disk /dev/vdc. Fencing kills the guest's QEMU process.
-They boot a copy of this machine, with the packages that the page installs."""
+(192.0.2.3). Each has the empty disk /dev/vdc (512 MiB). Fencing kills the guest's QEMU process.
+They boot a copy of this machine, with muster and the packages that the page installs, such as
+muster-drbd."""
 
 import atexit
 import contextlib
