@@ -26,6 +26,16 @@ export const FORMS = {
     summary: "A running database gets synchronous standbys and a virtual IP address. Enter postgresql as the unit.",
     path: "protect",
   },
+  "nfs-drbd": {
+    title: "NFS server on DRBD",
+    summary: "Two nodes serve one NFS export from a mirrored disk. First prepare the nodes as in the manual: recipes/nfs-drbd.md.",
+    path: "protect",
+  },
+  "container": {
+    title: "Container with a volume",
+    summary: "A podman container fails over with its volume. First run it as a unit, as in the manual: recipes/container.md.",
+    path: "protect",
+  },
 };
 
 export const RECIPES = {
@@ -72,47 +82,6 @@ clone ${v.clone} ${v.server}
 primitive ${v.ip} ocf:muster:ip params ip=${v.address} op monitor interval=10s
 primitive ${v.proxy} systemd:haproxy op monitor interval=10s meta health-check=${frontPage(v.address)}
 group ${v.group} ${v.ip} ${v.proxy} meta resource-stickiness=100` + prefer(v.group, v.node),
-  },
-  "nfs-drbd": {
-    title: "NFS server on DRBD",
-    summary: "Two nodes serve one NFS export from a mirrored disk, without shared storage.",
-    prepare: [
-      "Use a cluster of two nodes. Install muster-pacemaker-compat, drbd-utils, nfs-kernel-server and psmisc.",
-      "Disable nfs-server, mask rpc-statd, and make nfsdcld a part of nfs-server.service.",
-      "Create the DRBD resource with its fencing handlers, an ext4 file system on it, and the exported directory.",
-      "Take the DRBD device down on both nodes.",
-    ],
-    fields: [
-      ["group", "id", "Service name", "nfs"], address("192.0.2.12"), NETMASK, NODE,
-      ["clients", "example", "Clients", "192.0.2.0/24", "The network that may mount the export."],
-      ["options", "text", "Export options", "rw,sync,no_root_squash",
-        "Remove no_root_squash unless root on the clients needs full access."],
-      ["resource", "text", "DRBD resource", "nfs"], ["device", "text", "DRBD device", "/dev/drbd0"],
-      ["mount", "text", "Mount point", "/srv/nfs", "Its subdirectory data is exported."],
-      ["drbd", "id", "ID of DRBD", "drbd"], ["clone", "id", "ID of the DRBD clone", "mirror"],
-      ["fs", "id", "ID of the file system", "fs"],
-      ["server", "id", "ID of the NFS server", "server"], ["export", "id", "ID of the export", "export"],
-      ["ip", "id", "ID of the address", "nfs-ip"],
-    ],
-    write: v => crm`
-primitive ${v.drbd} ocf:linbit:drbd params drbd_resource=${v.resource}
-  op start timeout=240s op stop timeout=100s op promote timeout=120s
-  op demote timeout=90s op notify timeout=90s
-  op monitor interval=29s timeout=60s role=Promoted
-  op monitor interval=31s timeout=60s role=Unpromoted
-clone ${v.clone} ${v.drbd} meta promotable=true notify=true
-primitive ${v.fs} ocf:heartbeat:Filesystem params device=${v.device} directory=${v.mount} fstype=ext4
-  op start timeout=60s op stop timeout=60s op monitor interval=30s timeout=60s
-primitive ${v.server} ocf:heartbeat:nfsserver
-  params nfs_shared_infodir=${`${v.mount}/state`} nfs_server_scope=${v.address} nfsv4_only=true
-  op start timeout=120s op stop timeout=120s op monitor interval=30s timeout=60s
-primitive ${v.export} ocf:heartbeat:exportfs
-  params directory=${`${v.mount}/data`} clientspec=${v.clients} fsid=0 options=${v.options}
-  op start timeout=40s op stop timeout=120s op monitor interval=30s
-primitive ${v.ip} ocf:muster:ip params ip=${v.address} cidr_netmask=${v.netmask} op monitor interval=20s
-group ${v.group} ${v.fs} ${v.server} ${v.export} ${v.ip} meta resource-stickiness=100
-colocation ${v.group}-with-primary inf: ${v.group} ${v.clone}:Promoted
-order ${v.group}-after-promote Mandatory: ${v.clone}:promote ${v.group}:start` + prefer(v.group, v.node),
   },
   "virtual-machines": {
     title: "Virtual machines",

@@ -28,7 +28,6 @@ const checkIds = (ids, root) => ids.map(id => checkNewId(id, root)).find(Boolean
 /* For each kind of field: check(value, root), and initial(example) if the example would be wrong here. */
 const KINDS = {
   text: {},
-  example: {initial: () => ""},
   address: {initial: () => "", check: text => !isAddress(text) && "expected an IPv4 or IPv6 address, without a prefix length"},
   number: {check: text => !/^\d+$/.test(text) && "expected a whole number"},
   node: {initial: () => ""},
