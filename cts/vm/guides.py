@@ -69,6 +69,11 @@ class Guides(guide.Runner):
         self.guests[name].link("down")
         self.guests[name].wait_off()
 
+    def event_crash(self, name: str) -> None:
+        """Cuts the power."""
+        self.controllers[name].connect(None)
+        self.guests[name].kill()
+
     def event_boot(self, name: str) -> None:
         guest = self.guests[name]
         guest.start()
