@@ -342,15 +342,26 @@ mu_data_copy_in(struct mu_data_task *task)
     return pass_in(task, MU_DATA_PASS_FIRST);
 }
 
-/* Until a service has started, no client has written to the volume, so the originals are current.
- */
+/* The mark is younger than the copy. A deletion changes the time of its directory. */
+static bool
+is_volume_unchanged(struct mu_data_task *task)
+{
+    const char *data = mu_text_make(task->arena, MU_VOLUME_ROOTS "/%s/" MU_VOLUME_DATA, task->id);
+    const char *mark = mu_text_make(task->arena, "%s/../" MU_VOLUME_COMPLETE, data);
+    const char *const argv[] = {"find", data, "-cnewer", mark, "-print", "-quit", NULL};
+    char *output;
+
+    return mu_data_capture(task, argv, &output) == 0 && !*output;
+}
+
+/* A service can acknowledge a write before its start fails, so the originals can be outdated. */
 static bool
 volume_try(struct mu_data_task *task)
 {
     if (mu_data_start_first_service(task)) {
         return units_resume(task, MU_DATA_MOVED);
     }
-    if (mu_data_stop_units(task)) {
+    if (mu_data_stop_units(task) && is_volume_unchanged(task)) {
         (void)mu_data_set_phase(task, MU_DATA_SWITCHING);
     }
     return false;

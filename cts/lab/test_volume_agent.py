@@ -2,10 +2,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """ocf:muster:volume on a loop device that two nodes share."""
 
+import json
 import os
+import shutil
 import subprocess
 import sys
 import tempfile
+import unittest
 import uuid
 
 sys.dont_write_bytecode = True
@@ -120,6 +123,26 @@ class Volume(LabTest):
         self.stop()
         self.sh(f"mount -m {self.device} /run/by-hand")
         self.call("monitor", 1)
+        self.stop()
+
+    @unittest.skipUnless(shutil.which("rsync"), "rsync is not installed")
+    def test_a_transfer_keeps_the_writes_of_a_failed_start(self):
+        def run(action, command):
+            task = {"action": action, "id": "files", "directories": ["/run/shop"], "units": ["shop.service"],
+                    "device": self.device, "path": self.device, "ocf": "/usr/lib/ocf"}
+            self.sh(f"PATH=/run/bin:/usr/libexec/muster:$PATH; cd /run/muster-data;"
+                    f"echo '{json.dumps(task)}' >request; {command}")
+        self.sh(f"debugfs -wR 'rm complete' {self.device}; mkdir /run/bin /run/shop /run/muster-data;"
+                "echo old >/run/shop/file; install /dev/null /run/bin/systemctl")
+        run("claim", "setup-data <request")
+        # The lab has no systemd. This service runs a command at its first start, and then fails.
+        for command, expected in ("cat", ["old"]), ("echo new >", ["new", "old"]):
+            self.sh("touch /run/first; printf '%s\\n' '#!/bin/sh'"
+                    " 'test $1 = start && rm /run/first || exec echo active'"
+                    f" '{command} /run/shop/file; false' >/run/bin/systemctl")
+            run("switch-in", "setup-data job || setup-data recover; test ! -e /run/first")
+            self.assertCountEqual(self.sh("cat /run/shop*/file").split(), expected)
+        self.assertEqual(self.sh("cat /run/shop/file"), "new")
         self.stop()
 
     def test_monitor(self):
