@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
@@ -294,6 +295,19 @@ directory_create(const struct agent *agent, const char *path, mode_t mode)
     return OCF_SUCCESS;
 }
 
+/* While a process has the device open, the kernel keeps blocks that another node has changed. A
+ * mount drops them when it changes the block size, but with 4 KiB sectors it changes none. */
+static void
+cache_drop(const char *path)
+{
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+    if (fd >= 0) {
+        (void)ioctl(fd, BLKFLSBUF, 0);
+        (void)close(fd);
+    }
+}
+
 static int
 root_mount(const struct agent *agent)
 {
@@ -313,6 +327,7 @@ root_mount(const struct agent *agent)
         return exit_reason_print(OCF_ERR_GENERIC, "device %s is already in use; see \"lsblk %s\"",
                                  device.path, device.path);
     }
+    cache_drop(device.path);
     /* A path through the root would bypass the permissions of the directories' parents. */
     rc = directory_create(agent, agent->root, 0700);
     if (rc == OCF_SUCCESS &&

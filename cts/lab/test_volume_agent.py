@@ -125,6 +125,19 @@ class Volume(LabTest):
         self.call("monitor", 1)
         self.stop()
 
+    def test_a_start_reads_no_outdated_cache(self):
+        # A second loop device has its own cache, as another machine would.
+        device = subprocess.check_output(["losetup", "-fb4096", "--show", self.device], text=True).strip()
+        self.addCleanup(subprocess.run, ["losetup", "-d", device], check=False)
+        self.sh(f"mkfs.ext4 -qF -b4096 -d /run/seed {self.device}")
+        with open(device, "rb") as reader:
+            reader.read()
+            self.sh(f"debugfs -wR 'mkdir data{DB}/new' {self.device}")
+            self.call("start", device=device)
+        names = self.sh(f"ls {DB}")
+        self.call("stop", device=device)
+        self.assertEqual(names, "new")
+
     @unittest.skipUnless(shutil.which("rsync"), "rsync is not installed")
     def test_a_transfer_keeps_the_writes_of_a_failed_start(self):
         def run(action, command):
