@@ -548,6 +548,18 @@ START_TEST(a_third_drbd_node_can_be_unknown)
 }
 END_TEST
 
+START_TEST(a_diskless_client_replaces_no_copy)
+{
+    cluster_start(3, DATABASE("linbit:drbd"));
+    scores_set("10000", "10", "999");
+    ck_assert_uint_eq(tolerance(), 0);
+    ck_assert(mu_replication_check_drain(&arena, input.snapshot, "n1").is_temporary);
+    scores_set("10000", "10000", "9999");
+    ck_assert_uint_eq(tolerance(), 1);
+    ck_assert_ptr_null(strchr(course(), '!'));
+}
+END_TEST
+
 START_TEST(no_replica_leaves_during_an_election)
 {
     cluster_start(2, DATABASE("heartbeat:pgsql"));
@@ -974,6 +986,7 @@ main(void)
     tcase_add_loop_test(tcase, the_only_current_copy_must_stay, 0,
                         sizeof(mirrors) / sizeof(mirrors[0]));
     tcase_add_test(tcase, the_last_instance_of_linbit_can_be_drained);
+    tcase_add_test(tcase, a_diskless_client_replaces_no_copy);
     tcase_add_test(tcase, a_third_drbd_node_can_be_unknown);
     tcase_add_loop_test(tcase, a_replica_must_catch_up, 0, sizeof(agents) / sizeof(agents[0]));
     tcase_add_loop_test(tcase, an_assumed_downtime_is_marked, 0, 3);

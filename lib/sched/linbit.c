@@ -27,7 +27,8 @@ mu_linbit_may_freeze(const struct mu_config *config, uint32_t primitive)
                        one->resource == mu_config_outermost(config, primitive));
 }
 
-/* A node that is diskless on purpose has one point less than a node with a disk. */
+/* A diskless client has one point less than a node with a disk. It counts only at the top grade,
+ * where all disks are current, or it could pass for the successor of the last one. */
 static bool
 has_grade(struct mu_arena *arena, const struct mu_linbit_instance *instance, enum grade grade)
 {
@@ -44,7 +45,7 @@ has_grade(struct mu_arena *arena, const struct mu_linbit_instance *instance, enu
     if (length == 0 || mu_text_parse_score(mu_arena_strndup(arena, text, length), &score) != 0) {
         score = defaults[grade];
     }
-    return instance->score > 0 && instance->score >= score - 1;
+    return instance->score > 0 && instance->score >= (grade == CONNECTED ? score - 1 : score);
 }
 
 static const struct mu_config_location *
@@ -72,9 +73,9 @@ mu_linbit_find_problem(struct mu_arena *arena, const struct mu_linbit_instance *
             "DRBD has marked this copy as outdated; let it resynchronize with the other node, and do not delete constraint \"%s\" unless \"drbdadm status\" shows both copies as connected and UpToDate",
             fence->id);
     }
-    if (!has_grade(arena, instance, PEER_UNKNOWN)) {
+    if (!has_grade(arena, instance, PEER_UNKNOWN) && !has_grade(arena, instance, CONNECTED)) {
         return instance->has_primary
-                   ? "this DRBD copy is not up to date: it is resynchronizing or disconnected, or its disk has failed; run \"drbdadm status\""
+                   ? "this DRBD copy is not up to date: it is resynchronizing or disconnected, or it has no working disk; run \"drbdadm status\""
                    : "this DRBD copy is not known to be up to date; start the other node, and run \"drbdadm status\"";
     }
     /* With more instances, the unknown peer need not be the primary. */
