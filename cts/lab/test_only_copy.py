@@ -48,6 +48,10 @@ order after-promotion Mandatory: mirror:promote shop:start
 FENCE = """<rsc_location rsc="mirror" id="drbd-fence-by-handler-r0-mirror">
 <rule role="Master" score="-INFINITY" id="r"><expression attribute="#uname" operation="ne" value="node1" id="e"/>
 </rule></rsc_location>"""
+# The handler of DRBD 9 sends a patch.
+PATCH = """<diff format="2"><change operation="create" path="/cib/configuration/constraints" position="0">
+<rsc_location rsc="mirror" id="drbd-fence-by-handler-r1-mirror" role="Master" score="-INFINITY" node="node2"/>
+</change></diff>"""
 
 
 class Reported(LabTest):
@@ -141,12 +145,12 @@ class Inferred(Reported):
     warning = "only current copy"
 
     def confirm_loss(self):
-        self.lab.shell("node1", f"({PCMK} cibadmin -C -o constraints -X '{FENCE}'; echo $? >/run/exit)"
-                                " </dev/null >/dev/null 2>&1 &")
+        for options in f"-C -o constraints -X '{FENCE}'", f"--patch -X '{PATCH}'":
+            self.lab.shell("node1", f"({PCMK} cibadmin {options}; echo $? >>/run/exit) </dev/null >/dev/null 2>&1 &")
         self.assertIn("not known to be down", self.tool("resource", "stop", "app").stderr)
         super().confirm_loss()
-        self.lab.wait(lambda: self.lab.shell("node1", "cat /run/exit || true").strip() == "0",
-                      "the handler succeeds")
+        self.lab.wait(lambda: self.lab.shell("node1", "cat /run/exit || true").split() == ["0", "0"],
+                      "the handlers succeed")
 
 
 if __name__ == "__main__":

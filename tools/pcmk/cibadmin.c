@@ -396,6 +396,21 @@ upgrade_stop_report(struct mu_tool *tool)
     }
 }
 
+/* The handler of DRBD 8 creates its constraint, and that of DRBD 9 sends a patch. */
+static bool
+is_drbd_fence(const struct call *call)
+{
+    const struct mu_doc_element *top =
+        strchr("CP", call->what) && call->request.input ? mu_doc_root(call->request.input) : NULL;
+
+    for (const struct mu_doc_element *one = top; one; one = mu_doc_walk(one, top)) {
+        if (mu_scan_has_prefix(mu_doc_get_or(one, "id", ""), MU_HOOK_DRBD_FENCE_PREFIX)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int
 change(struct mu_tool *tool, struct call *call)
 {
@@ -418,9 +433,7 @@ change(struct mu_tool *tool, struct call *call)
         return code;
     }
     /* DRBD calls its handler only once, and a refusal would leave its writes frozen. */
-    if (!tool->file && call->what == 'C' && request->input &&
-        mu_scan_has_prefix(mu_doc_get_or(mu_doc_root(request->input), "id", ""),
-                           MU_HOOK_DRBD_FENCE_PREFIX)) {
+    if (!tool->file && is_drbd_fence(call)) {
         mu_snapshot_await_fencing(tool, FENCING_WAIT_MS);
     }
     outcome = mu_pcmk_xml_apply_request(tool, request);
