@@ -267,6 +267,21 @@ mu_data_inspect_undo(struct mu_protect *protect)
                : mu_data_measure_files(protect);
 }
 
+static void
+absent_nodes_warn(const struct mu_protect *protect)
+{
+    for (size_t i = 0; i < protect->takeover.nodes.count; i++) {
+        const struct mu_takeover_node *node = &protect->takeover.nodes.items[i];
+
+        if (mu_field_text(node->facts, "error")) {
+            mu_tool_warn(
+                protect->tool,
+                "cannot release the units on node \"%s\": %s; they will not start there until you delete %s for each",
+                node->name, mu_field_text(node->facts, "error"), MU_DATA_DROP_IN("UNIT"));
+        }
+    }
+}
+
 static int
 data_preview_undo(struct mu_protect *protect)
 {
@@ -279,6 +294,7 @@ data_preview_undo(struct mu_protect *protect)
     if (protect->data && protect->data->kind != MU_DATA_NETWORK) {
         mu_protect_announce_step(protect, "release-disk", NULL,
                                  "release the disk without erasing it");
+        absent_nodes_warn(protect);
     }
     return mu_data_moves_out(protect) ? working_directory_check(protect) : MU_TOOL_OK;
 }

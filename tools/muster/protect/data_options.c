@@ -277,7 +277,12 @@ mu_data_open(struct mu_protect *protect, bool is_undo)
     if (!protect->tool->is_dry_run) {
         code = mu_data_lock_nodes(protect);
     }
-    code = code ? code : mu_protect_report_errors(protect, data->replies, MU_TOOL_OK);
+    /* Release 0.4 derives the name of a package from that of the missing program. */
+    if (!code && mu_protect_report_errors(protect, data->replies, MU_TOOL_OK)) {
+        code = mu_tool_fail(
+            protect->tool,
+            "every node of the service must run setup-data, which is part of Muster since 0.5 and has no package of its own; compare the nodes with \"muster version\"");
+    }
     code = code ? code : record_adopt(protect);
     protect->takeover.directories = data->directories;
     return code;
