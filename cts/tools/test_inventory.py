@@ -100,6 +100,23 @@ class Inventory(unittest.TestCase):
         self.assertFalse(found[f"file {root}"]["empty"])
         self.assertTrue(found[f"file {root}"]["group"] and found["user nobody"]["groups"])
 
+    def test_links_from_a_served_directory_into_etc(self):
+        settings = self.write("etc/wiki/LocalSettings.php", f"include {self.write('other.conf', '')}\n")
+        plugin = self.write("etc/plugins/mail.php", "x")
+        self.write("wiki/index.php", "x")
+        for name, target in (("wiki/LocalSettings.php", "../hop"), ("hop", settings), ("wiki/loop", "loop"),
+                             ("wiki/plugins", "../etc/plugins/"), ("wiki/start", "index.php")):
+            (self.top / name).symlink_to(target)
+        for setting in "Alias /wiki", "DocumentRoot", "alias":
+            config = self.write("app.conf", f"{setting} {self.top}/wiki\n")
+            active = self.take(config=config)
+            self.assertEqual({one["name"]: "advisory" in one for one in active.values() if "neutral" in one},
+                             {config: False, settings: True, plugin: True})
+        os.unlink(settings)
+        missing = self.take(config=config, task={"wanted": active})[f"file {settings}"]
+        self.assertEqual((missing.get("exists"), missing["advisory"], missing["need"]),
+                         (None, True, active[f"file {settings}"]["need"]))
+
     def test_local_data(self):
         for name in "www/page", "www/error.log", "www/uploads/a", "spool/a", "logs/a", "db/table", \
                 "www/page~", "www/.page.swp", "url/a":

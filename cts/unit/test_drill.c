@@ -9,6 +9,7 @@
 #include "drill/evaluate.h"
 #include "drill/json.h"
 #include "drill/results.h"
+#include "drill/takeover.h"
 #include "whatif/verdict.h"
 
 #define MIRROR \
@@ -274,6 +275,26 @@ START_TEST(a_comparison_is_frequent_only_after_a_change)
 }
 END_TEST
 
+/* If the link is on the volume, only the active node sees it. */
+START_TEST(missing_linked_settings_do_not_refuse_a_takeover)
+{
+    json_auto_t *own =
+        parse(mu_text_make(&world.arena, "{'file /etc/a': {'check': 'file', 'name': '/etc/a', %s}}",
+                           _i ? "'need': 0" : "'need': 2, 'advisory': true"));
+    json_auto_t *active =
+        parse("{'file /etc/a': {" FOUND ", 'need': 2, 'advisory': true, 'origin': '/www/a'}}");
+    json_auto_t *directories = parse(_i ? "['/www']" : "[]");
+    struct mu_takeover takeover = {.arena = &world.arena, .directories = directories};
+    struct mu_takeover_node node = {.name = "n2"};
+
+    mu_takeover_review_inventory(&takeover, &node, own, active,
+                                 (struct mu_drill_site){.accepted = ""});
+    ck_assert(takeover.lowers_tolerance);
+    ck_assert_uint_eq(takeover.findings.count, 1);
+    ck_assert_int_eq(takeover.findings.items[0].level, MU_TAKEOVER_WARNING);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -293,6 +314,7 @@ main(void)
     tcase_add_loop_test(tcase, no_node_is_tried_after_a_fatal_failure, 0, 2);
     tcase_add_test(tcase, a_comparison_publishes_only_changes);
     tcase_add_test(tcase, a_comparison_is_frequent_only_after_a_change);
+    tcase_add_loop_test(tcase, missing_linked_settings_do_not_refuse_a_takeover, 0, 2);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

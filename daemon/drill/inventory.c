@@ -293,6 +293,7 @@ inventory_collect(struct mu_inventory *inventory)
     if (mu_field_is_true(inventory->task, "active")) {
         mu_inventory_add_processes(inventory);
     }
+    mu_inventory_add_linked_settings(inventory);
     requested_subjects_add(inventory);
     mu_inventory_add_recorded_data(inventory);
     mu_inventory_add_certificates(inventory);

@@ -39,6 +39,7 @@ struct mu_inventory {
     const char *base;   /* Its directory of relative includes. */
     MU_VEC(struct mu_inventory_pending) pending;
     MU_VEC(struct mu_inventory_place) places;
+    MU_VEC(const char *) served;       /* The directories that a web server serves. */
     MU_VEC(const char *) certificates; /* The paths that are still to be examined. */
     MU_VEC(struct mu_digest) keys;     /* Identifies each private key that was found. */
     json_t *unit;                      /* The properties of the resource's unit, or null. */
@@ -92,6 +93,11 @@ void mu_inventory_add_data(struct mu_inventory *inventory, const char *path, enu
 /* Adds the network file system of 'path'. Returns false if the path is local, which is a fault with
  * 'is_wanted'. */
 bool mu_inventory_add_share(struct mu_inventory *inventory, const char *path, bool is_wanted);
+
+/* inventory_link.c */
+
+/* Adds the files in /etc to which the served directories have links. */
+void mu_inventory_add_linked_settings(struct mu_inventory *inventory);
 
 /* inventory_tls.c */
 

@@ -441,6 +441,7 @@ mu_inventory_add_paths(struct mu_inventory *inventory, const char *text, enum mu
     char *rest = mu_arena_strdup(inventory->arena, text);
     const bool was_advisory = inventory->is_advisory;
     const char *keyword = "";
+    const char *before_keyword = "";
 
     for (const char *word; (word = strsep(&rest, DELIMITERS)) && *word != '#';) {
         bool is_include = fnmatch("?(!)include*", keyword, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
@@ -467,10 +468,16 @@ mu_inventory_add_paths(struct mu_inventory *inventory, const char *text, enum mu
         if (mu_names_is_among(keyword, "root DocumentRoot")) {
             document_root_examine(inventory, word);
         }
+        if (*word == '/' && !mu_inventory_matches(word, transient) &&
+            (mu_names_is_among(keyword, "root DocumentRoot alias server.document-root") ||
+             mu_names_is_among(before_keyword, "Alias ScriptAlias"))) {
+            *mu_vec_add(inventory->arena, &inventory->served) = word;
+        }
         if (strncmp(keyword, "lc_", strlen("lc_")) == 0 && mu_inventory_matches(word, "??_??.*")) {
             mu_inventory_add_locale(inventory, word, need);
         }
         mu_inventory_add_if_in_hosts(inventory, word);
+        before_keyword = keyword;
         keyword = word;
     }
 }

@@ -443,6 +443,15 @@ mu_takeover_review_facts(struct mu_takeover *takeover)
     }
 }
 
+/* Only the active node knows why it needs a subject that this node has not found by itself. */
+static bool
+is_advisory(const json_t *own, const json_t *active)
+{
+    return mu_field_is_true(own, "advisory") ||
+           (mu_field_number(own, "need") == MU_DRILL_NEED_FOREIGN &&
+            mu_field_is_true(active, "advisory"));
+}
+
 void
 mu_takeover_review_inventory(struct mu_takeover *takeover, struct mu_takeover_node *node,
                              json_t *inventory, json_t *reference, struct mu_drill_site site)
@@ -466,7 +475,7 @@ mu_takeover_review_inventory(struct mu_takeover *takeover, struct mu_takeover_no
 
         /* The cluster notices by itself when one of these is corrected, so no ban is needed. */
         if (mu_drill_field_equals(one, "result", "failed") &&
-            (mu_field_is_true(json_object_get(inventory, key), "advisory") ||
+            (is_advisory(json_object_get(inventory, key), json_object_get(reference, key)) ||
              mu_drill_field_equals(one, "check", "validate-all"))) {
             takeover->lowers_tolerance = true;
             mu_takeover_add_finding(
