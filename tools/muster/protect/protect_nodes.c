@@ -506,13 +506,15 @@ mu_protect_confirm(struct mu_protect *protect, struct mu_cib_edit *edit, struct 
     }
     mu_diagnostic_annotate(tool,
                            json_pack("{s:s, s:O}", "name", protect->name, "steps", protect->steps));
-    if (is_shown && !tool->is_json) {
+    code = is_shown ? mu_preview_show_assuming(edit, after) : MU_TOOL_OK;
+    /* The steps can overwrite a disk or stop the service, so they must not scroll away. */
+    if (!code && is_shown && !tool->is_json && json_array_size(protect->steps) > 0) {
+        mu_output_line("this command itself would take these steps:");
         mu_field_foreach_in(step, protect->steps)
         {
             mu_output_line(mu_field_text(step, "text"));
         }
     }
-    code = is_shown ? mu_preview_show_assuming(edit, after) : MU_TOOL_OK;
     (void)fflush(stdout);
     if (!code && !tool->is_dry_run && !mu_tool_ask(tool, "Continue")) {
         return mu_tool_fail(tool, "cancelled: nothing was changed; to continue without a prompt, "
