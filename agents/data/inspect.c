@@ -72,7 +72,11 @@ path_check(struct mu_data_task *task, const char *directory)
 
     free(resolved);
     if (lstat(directory, &status) < 0) {
-        return errno == ENOENT || mu_data_check(task, -1, "examine", directory);
+        if (errno != ENOENT) {
+            return mu_data_check(task, -1, "examine", directory);
+        }
+        (void)json_array_append_new(json_object_get(task->reply, "absent"), json_string(directory));
+        return true;
     }
     if (real && !mu_text_equal(real, directory)) {
         return mu_data_fail(task, "path \"%s\" contains a symbolic link; specify \"%s\"", directory,
@@ -101,6 +105,7 @@ mu_data_inspect_directories(struct mu_data_task *task)
     const char *common = NULL;
     char *output;
 
+    mu_field_set(task->reply, "absent", json_array());
     for (const char **directory = task->directories; *directory; directory++) {
         const char *source = source_find(task, *directory);
 

@@ -151,8 +151,9 @@ class Data(unittest.TestCase):
                 ("--disk /dev/shared", "missing argument"), (DATA, "with --disk"), ("--data srv", "invalid value"),
                 ("--data /var/lib", "every node needs it"), (f"{DATA} --data /srv/db/a", "nested"),
                 ("--data /srv/link --disk /dev/shared", 'specify "/srv/db"'),
-                ("--data /srv/typo --disk /dev/shared", "No such file"),
-                (f"{DATA} --disk /dev/shared --stateless", "cannot be stateless"),
+                ("--data /srv/typo --disk /dev/shared", '"/srv/typo" not found on any node'),
+                ("--data /srv/typo --disk /dev/typo", '"/srv/typo" not found on any node'),
+                (f"{DATA} --disk /dev/shared --stateless", "cannot be stateless; omit --stateless"),
                 (f"{DATA} --disk /dev/lonely", '"node2": block device "/dev/lonely" not found'),
                 (f"{DATA} --disk /dev/small", "too small"),
                 (f"{DATA} --disk /dev/own --disk-type shared", "is not the same device")):
@@ -173,6 +174,8 @@ class Data(unittest.TestCase):
                 self.two.run(repair)
         steps = json.loads(self.one.run(f"{PROTECT} --dry-run --format json"))["steps"]
         self.assertIn("node1: overwrite the shared disk /dev/shared", "".join(one["text"] for one in steps))
+        self.assertEqual(self.one.run(f"{PROTECT} --dry-run 2>/dev/null").splitlines()[-len(steps):],
+                         [one["text"] for one in steps])
         self.assertEqual(self.one.run(state), before)
 
     def test_2_a_failure_leaves_the_service_on_its_originals(self):

@@ -321,6 +321,10 @@ echo '<resource-agent name="Slow"><parameters/>
         self.assertIn("is slow", self.run_tool("configure", "role", "slow", "read", slow).stderr)
         self.assertNotIn("is slow", self.run_tool("configure", "role", "fast", "read", "xpath://*[not(@id)]").stderr)
 
+    def test_wrong_guesses_about_data_name_the_right_command(self):
+        self.assertIn("repeat --data", self.run_tool("protect", "shop", "--data", "/srv/a", "/srv/b").stderr)
+        self.assertIn('"muster status"', self.run_tool("mirror", "status").stderr)
+
     def test_a_preview_without_a_plan_does_not_promise_that_nothing_happens(self):
         self.run_web_on_alpha()
         meta = {"clone-max": 1000, "clone-node-max": 1000, "globally-unique": "true", "notify": "true"}

@@ -37,6 +37,7 @@ const struct mu_refused mu_refused_items[] = {
                          "corosync-cfgtool(8) and corosync-quorumtool(8)"},
     {"sbd", USE("fence disk") " for SBD disks, or set the property "
                               "self-fencing=true; see muster-setup(7)"},
+    {"mirror status", USE("status")},
     {"job schedule", SCHEDULE},
     {"schedule add", SCHEDULE},
     {"schedule create", SCHEDULE},

@@ -67,6 +67,25 @@ pair_require(struct mu_protect *protect)
     return MU_TOOL_OK;
 }
 
+/* The node with the data is not known yet, but a typo need not wait for that. Returns 'code' if
+ * each directory exists somewhere. */
+static int
+absent_directories_report(const struct mu_protect *protect, int code)
+{
+    mu_field_foreach_in(one, protect->data->directories)
+    {
+        if (MU_ALL(node, protect->takeover.nodes.items, protect->takeover.nodes.count,
+                   mu_field_contains(json_object_get(mu_data_get_reply(protect, node), "absent"),
+                                     json_string_value(one)))) {
+            code = mu_tool_reject(
+                protect->tool, MU_TOOL_FAILED, "--data",
+                "directory \"%s\" not found on any node; correct --data, or create the directory",
+                json_string_value(one));
+        }
+    }
+    return code;
+}
+
 static int
 disk_inspect(struct mu_protect *protect)
 {
@@ -87,6 +106,9 @@ disk_inspect(struct mu_protect *protect)
     code = data->disk && !data->is_configured ? mu_data_require_nodes(protect) : MU_TOOL_OK;
     code = code ? code : mu_data_run_action(protect, "inspect", NULL);
     data->facts = data->replies;
+    if (data->disk && !data->is_configured && !data->is_switched) {
+        code = absent_directories_report(protect, code);
+    }
     if (code) {
         return code;
     }
@@ -265,10 +287,13 @@ disk_review(struct mu_protect *protect)
         return MU_TOOL_OK;
     }
     if (protect->is_stateless && data->kind != MU_DATA_NETWORK) {
-        return mu_tool_reject(
-            protect->tool, MU_TOOL_FAILED, "--stateless",
-            "a service with a disk cannot be stateless; omit --stateless, or run \"muster resource meta %s delete stateless\"",
-            protect->name);
+        return mu_tool_reject(protect->tool, MU_TOOL_FAILED, "--stateless",
+                              "a service with a disk cannot be stateless; %s",
+                              mu_arguments_has(protect->tool, "--stateless")
+                                  ? "omit --stateless"
+                                  : mu_text_make(&protect->tool->arena,
+                                                 "run \"muster resource meta %s delete stateless\"",
+                                                 protect->name));
     }
     if (data->is_configured) {
         return data->disk && !data->has_mirror ? configured_disk_review(protect) : MU_TOOL_OK;

@@ -39,6 +39,10 @@ unit_parse(struct mu_protect *protect, const char *text)
     if (mu_protect_parse_address(&tool->arena, text)) {
         return mu_tool_usage(tool, "\"%s\" is an address, not a unit; use --ip %s", text, text);
     }
+    if (*text == '/' && mu_arguments_has(tool, "--data")) {
+        return mu_tool_usage(tool, "\"%s\" is a path, not a unit; repeat --data for each directory",
+                             text);
+    }
     if (text[strspn(text, allowed)] || mu_unit_name_make(text, unit, MU_NAME_SIZE_MAX) < 0 ||
         !(mu_text_equal_or_null(strrchr(unit, '.'), ".service") || mu_takeover_is_trigger(unit)) ||
         strstr(unit, "@.")) {
@@ -169,6 +173,9 @@ mu_muster_protect_run(struct mu_tool *tool, int argc, char **argv)
         }
     }
     code = code ? code : options_parse(&protect);
+    if (!code && mu_arguments_has(tool, "--disk")) {
+        mu_tool_say(tool, "examining the nodes and measuring the data");
+    }
     return code ? code : mu_protect_run_command(&protect, mu_protect_take_targets);
 }
 
