@@ -116,6 +116,20 @@ class Override(LabTest):
         self.assert_nothing_left()
         self.good("resource", "cleanup", "a", "--wait")
 
+    def test_a_group_with_a_member_left_behind_has_not_moved(self):
+        self.define("a")
+        self.define("b")
+        self.good("configure", "group", "g", "a", "b", "--wait")
+        other = self.other("a")
+        self.good("resource", "unmanage", "g", "--wait")
+        self.lab.shell(other, "OCF_ROOT=/usr/lib/ocf OCF_RESOURCE_INSTANCE=a"
+                       " /usr/lib/ocf/resource.d/heartbeat/Dummy start")
+        self.good("resource", "refresh", "a", "--wait")
+        done = self.tool("resource", "move", "g", other, "--force")
+        self.good("resource", "manage", "g", "--wait")
+        self.assertIn("move failed", done.stderr)
+        self.assertEqual(done.returncode, 1)
+
     def test_the_end_does_not_depend_on_the_tool(self):
         self.good("configure", "primitive", "a", GATE)
         self.settle()

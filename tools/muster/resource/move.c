@@ -633,7 +633,12 @@ tell(struct mu_tool *tool, const struct place *place, const json_t *status,
      int64_t took_ms)
 {
     const char *places = mu_live_places(tool, status, place->resource);
-    bool is_there = mu_live_has_place(places, place->node);
+    const json_t *entry = mu_live_resource(status, place->resource);
+    /* Only a resource with several instances has arrived while it also runs elsewhere. */
+    bool is_there = mu_field_text_equals(entry, "kind", "group") ||
+                            mu_field_text_equals(entry, "kind", "primitive")
+                        ? mu_text_equal(places, place->node)
+                        : mu_live_has_place(places, place->node);
     const char *reason = mu_live_reason(status, place->resource);
 
     (void)mu_tool_answer(tool,
