@@ -16,7 +16,9 @@
 #include "sys/log.h"
 
 enum {
-    ASK_MS_MAX = 5000,     /* After this time, operations proceed without metadata. */
+    /* After this time, operations proceed without metadata. A booting node can be very slow, but
+     * the wait must fit into cluster-delay. */
+    ASK_MS_MAX = 20000,
     AGAIN_MS = 10 * 60000, /* Delay before a failed request is retried. */
 };
 
