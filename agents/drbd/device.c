@@ -6,6 +6,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "agents/drbd/policy.h"
 #include "sys/atomic_file.h"
 #include "sys/file_io.h"
 #include "sys/spawn.h"
@@ -18,8 +19,9 @@
 
 enum { COMMAND_MS = 300000, OUTPUT_SIZE_MAX = 200, PROC_SIZE_MAX = 1 << 20 };
 
-bool
-mu_drbd_device_run(struct mu_drbd_device *device, const char *const *argv)
+/* Returns null if the program fails. */
+static const char *
+output_read(struct mu_drbd_device *device, const char *const *argv)
 {
     const bool is_direct = mu_text_equal(argv[0], "drbdsetup") && access(DRBDSETUP_84, X_OK) == 0;
     const struct mu_spawn spawn = {
@@ -38,8 +40,15 @@ mu_drbd_device_run(struct mu_drbd_device *device, const char *const *argv)
 
         mu_errbuf_set(&device->error, "\"%s %s\" failed: %s", argv[0], argv[1],
                       rc < 0 ? strerror(-rc) : cause);
+        return NULL;
     }
-    return rc == 0;
+    return output.data ? output.data : "";
+}
+
+bool
+mu_drbd_device_run(struct mu_drbd_device *device, const char *const *argv)
+{
+    return output_read(device, argv) != NULL;
 }
 
 static const char *
@@ -135,11 +144,24 @@ mu_drbd_device_create(struct mu_drbd_device *device)
             file_write(device, INCLUDE_FILE, "include \"" MU_DRBD_RUN_DIRECTORY "/*.res\";\n"));
 }
 
-static bool
+#define METADATA(device) minor_format(device), "v08", (device)->params.disk, "internal"
+
+static const char *
 metadata_command(struct mu_drbd_device *device, const char *command)
 {
-    return MU_DRBD_RUN(device, "drbdmeta", minor_format(device), "v08", device->params.disk,
-                       "internal", command);
+    return output_read(device, (const char *[]){"drbdmeta", METADATA(device), command, NULL});
+}
+
+/* The tenth field is 'is_peer_outdated', and an empty field keeps its value. */
+static bool
+stale_flag_erase(struct mu_drbd_device *device)
+{
+    const char *text = metadata_command(device, "get-gi");
+    const struct mu_drbd_flags flags = mu_drbd_state_parse_flags(text ? text : "");
+
+    return text &&
+           (!mu_drbd_policy_is_flag_stale(&flags) ||
+            MU_DRBD_RUN(device, "drbdmeta", "--force", METADATA(device), "set-gi", ":::::::::0"));
 }
 
 bool
@@ -156,7 +178,8 @@ mu_drbd_device_attach(struct mu_drbd_device *device)
         !(metadata_command(device, "check-resize") && metadata_command(device, "apply-al"))) {
         return false;
     }
-    if (!MU_DRBD_RUN(device, "drbdsetup", "attach", minor_format(device), disk, disk, "internal",
+    if (!stale_flag_erase(device) ||
+        !MU_DRBD_RUN(device, "drbdsetup", "attach", minor_format(device), disk, disk, "internal",
                      MU_DRBD_DISK_OPTIONS)) {
         return false;
     }

@@ -16,6 +16,12 @@ mu_drbd_policy_update_evidence(const struct mu_drbd_facts *facts)
     return evidence;
 }
 
+bool
+mu_drbd_policy_is_flag_stale(const struct mu_drbd_flags *flags)
+{
+    return flags->is_peer_outdated && flags->is_connected;
+}
+
 static bool
 is_current(const struct mu_drbd_facts *facts)
 {

@@ -23,9 +23,9 @@
  *    diskless peer (sanitize_state() in drbd_state.c).
  * 8. An untrusted copy is not promoted even as the only holder: the record can be late, or old
  *    after a forced start. DRBD's metadata counts as a comparison if it has the peer as outdated.
- *    That flag is stale if the disk fails just as a resynchronization ends; only the next store
- *    then excludes the copy.
- * 9. A copy is discarded only on request, and never that of a primary or of the only holder. */
+ * 9. A copy is discarded only on request, and never that of a primary or of the only holder.
+ * 10. The flag of rule 8 is erased before the attachment if it was written during a connection.
+ *    The disk can have failed just as a resynchronization ended, with later writes on the peer. */
 
 #include "agents/drbd/state.h"
 
@@ -74,6 +74,9 @@ enum mu_drbd_verdict {
 
 /* Returns the evidence after an observation. It must precede the decisions below. */
 struct mu_drbd_evidence mu_drbd_policy_update_evidence(const struct mu_drbd_facts *facts);
+
+/* Must the flag 'is_peer_outdated' be erased before the disk is attached? */
+bool mu_drbd_policy_is_flag_stale(const struct mu_drbd_flags *flags);
 
 enum mu_drbd_step mu_drbd_policy_choose_step(const struct mu_drbd_facts *facts);
 enum mu_drbd_verdict mu_drbd_policy_check_promotion(const struct mu_drbd_facts *facts);

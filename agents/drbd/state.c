@@ -87,6 +87,18 @@ mu_drbd_state_parse(const char *proc, int minor)
     return state;
 }
 
+/* Warnings can precede the line, so the fields are counted from its end. */
+struct mu_drbd_flags
+mu_drbd_state_parse_flags(const char *text)
+{
+    const size_t size = strlen(":1:0:1");
+    const char *last = strrchr(text, ':');
+    const char *fields = last && (size_t)(last - text) >= size ? last - size : ":1:0:1";
+
+    return (struct mu_drbd_flags){.is_connected = !mu_scan_has_prefix(fields, ":0:"),
+                                  .is_peer_outdated = !mu_scan_has_prefix(fields + 4, ":0:")};
+}
+
 bool
 mu_drbd_state_is_in_sync(const struct mu_drbd_state *state)
 {

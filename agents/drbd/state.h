@@ -2,7 +2,7 @@
 #ifndef MU_AGENTS_DRBD_STATE_H
 #define MU_AGENTS_DRBD_STATE_H
 
-/* State: parses /proc/drbd of DRBD 8.4. Pure.
+/* State: parses /proc/drbd and the metadata of DRBD 8.4. Pure.
  *
  * Invariant: a disk state that is transient or not known here never counts as data. */
 
@@ -36,6 +36,15 @@ struct mu_drbd_state {
     bool is_disk_busy;      /* Requests are pending on this node's disk. */
     uint32_t disk_activity; /* It changes when the disk completes a request. */
 };
+
+/* The state at the last write of a disk's metadata. */
+struct mu_drbd_flags {
+    bool is_connected;
+    bool is_peer_outdated; /* Also Inconsistent. */
+};
+
+/* Parses the output of "drbdmeta get-gi". A flag that is missing counts as set. */
+struct mu_drbd_flags mu_drbd_state_parse_flags(const char *text);
 
 bool mu_drbd_state_is_supported(const char *proc);
 struct mu_drbd_state mu_drbd_state_parse(const char *proc, int minor);

@@ -33,6 +33,7 @@ MUTANTS = [
     mutant("8-failed-peer", "|| facts->evidence.is_forced",
            "|| (state->disk >= MU_DRBD_CONSISTENT && facts->is_peer_failed)"),
     mutant("9-discard", "!(state->is_primary || facts->holders == MU_DRBD_SELF)", "true", "erased"),
+    mutant("10-stale-flag", "flags->is_peer_outdated && flags->is_connected", "!flags"),
 ]
 
 

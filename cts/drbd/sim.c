@@ -29,7 +29,7 @@ struct node {
     struct {
         unsigned writes;
         enum mu_drbd_disk state;
-        bool is_peer_outdated;
+        struct mu_drbd_flags flags;
         bool is_broken;
     } disk;
     struct {
@@ -77,7 +77,8 @@ states_propagate(void)
         if (has_disk(node)) {
             node->disk.state =
                 is_outdated(node->state.disk) ? node->state.disk : MU_DRBD_CONSISTENT;
-            node->disk.is_peer_outdated = is_outdated(node->state.peer_disk);
+            node->disk.flags.is_peer_outdated = is_outdated(node->state.peer_disk);
+            node->disk.flags.is_connected = node->state.link == MU_DRBD_CONNECTED;
         }
     }
 }
@@ -155,7 +156,7 @@ rank_get(const struct node *node)
     if (node->state.disk == MU_DRBD_INCONSISTENT) {
         return 0;
     }
-    return 1 + 2 * node->disk.writes + (node->disk.is_peer_outdated ? 1 : 0);
+    return 1 + 2 * node->disk.writes + (node->disk.flags.is_peer_outdated ? 1 : 0);
 }
 
 static void
@@ -167,7 +168,7 @@ link_connect(struct node *node)
         /* A diskless primary accepts only its own UUID, which changes when it loses the peer. */
         if (one->state.link != MU_DRBD_CONNECTING ||
             (one->state.is_primary && !has_disk(one) &&
-             (one->disk.is_peer_outdated || one->peer->disk.writes != world.writes))) {
+             (one->disk.flags.is_peer_outdated || one->peer->disk.writes != world.writes))) {
             return;
         }
     }
@@ -332,7 +333,8 @@ start(struct node *node)
     if (!node->disk.is_broken) {
         node->state.link = MU_DRBD_CONNECTING;
         node->state.disk = node->disk.state;
-        if (node->disk.is_peer_outdated && node->disk.state == MU_DRBD_CONSISTENT) {
+        if (node->disk.flags.is_peer_outdated && !mu_drbd_policy_is_flag_stale(&node->disk.flags) &&
+            node->disk.state == MU_DRBD_CONSISTENT) {
             node->state.disk = MU_DRBD_UP_TO_DATE;
             node->state.peer_disk = MU_DRBD_OUTDATED;
         }
@@ -370,6 +372,16 @@ disk_fail(struct node *node)
     node->state.disk = MU_DRBD_DISKLESS;
 }
 
+/* The source cannot write the end of the resynchronization to its metadata. */
+static void
+resync_end_fail(struct node *node)
+{
+    if (node->state.peer_disk == MU_DRBD_INCONSISTENT) {
+        resync_finish(node->peer);
+        disk_fail(node);
+    }
+}
+
 static void
 disk_repair(struct node *node)
 {
@@ -404,6 +416,7 @@ static const struct event {
     EVENT(stop, 8),
     EVENT(power_cut, 8),
     EVENT(disk_fail, 10),
+    EVENT(resync_end_fail, 10),
     EVENT(discard_request, 10),
     EVENT(promote_by_hand, 10),
 };

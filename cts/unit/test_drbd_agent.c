@@ -61,6 +61,23 @@ START_TEST(each_minor_is_parsed_by_itself)
 }
 END_TEST
 
+static bool
+is_flag_stale(const char *text)
+{
+    const struct mu_drbd_flags flags = mu_drbd_state_parse_flags(text);
+
+    return mu_drbd_policy_is_flag_stale(&flags);
+}
+
+START_TEST(the_metadata_of_a_resynchronization_is_no_evidence)
+{
+    ck_assert(is_flag_stale("A5:B4:C4:04:1:1:0:1:0:1:0\n"));
+    ck_assert(is_flag_stale(""));
+    ck_assert(!is_flag_stale("warning: text\nA5:B4:C4:04:1:1:1:0:1:1:1\n"));
+    ck_assert(!is_flag_stale("A5:00:C4:04:1:1:1:1:1:0:1\n"));
+}
+END_TEST
+
 START_TEST(the_file_has_the_values_of_this_node)
 {
     const char *file = mu_drbd_params_format_file(&arena, &params, "b.example", "/agent");
@@ -237,6 +254,7 @@ main(void)
 
     tcase_add_checked_fixture(tests, setup, teardown);
     tcase_add_test(tests, each_minor_is_parsed_by_itself);
+    tcase_add_test(tests, the_metadata_of_a_resynchronization_is_no_evidence);
     tcase_add_test(tests, the_file_has_the_values_of_this_node);
     tcase_add_test(tests, invalid_parameters_are_refused);
     tcase_add_loop_test(tests, each_state_has_its_score_and_remedy, 0, (int)MU_COUNT(reports));
