@@ -7,6 +7,7 @@ emulation. It is also the fence device, and no cut link separates it from a gues
 
 import contextlib
 import ctypes
+import json
 import os
 import re
 import shutil
@@ -18,7 +19,7 @@ import tempfile
 import threading
 import time
 from pathlib import Path
-from typing import Iterator, Optional, Sequence, TextIO
+from typing import Any, Iterator, Optional, Sequence, TextIO
 
 from guest_image import HERE, READY, WAIT_S, Image, corosync_conf, prepare, run_on_host
 from guests import BRIDGE, NAMESPACE, Guest, ip, network
@@ -27,20 +28,37 @@ NAMES = ("node1", "node2")
 HOST = "192.0.2.254"
 FENCE_PORT = 623
 SHELL_PORT = 514
+OBSERVER_PORT = 515
 # Unlike the serial shell, this one runs commands concurrently.
 LISTENER = f"""mount -t 9p -o trans=virtio,version=9p2000.L,msize=512000 host /host
+perl /usr/local/lib/test-observer {OBSERVER_PORT} &
 echo "{READY}" >/dev/console
-exec /usr/local/lib/busybox nc -ll -p {SHELL_PORT} -e /bin/bash /usr/local/lib/test-command
+exec /usr/local/lib/busybox nc -ll -p {SHELL_PORT} -e /usr/bin/env --default-signal bash /usr/local/lib/test-command
 """
 COMMAND = """IFS= read -r -d '' command
 (eval "$command") </dev/null 2>&1
 printf '\\0%s\\n' $?
 """
+# Polling with commands would cost more CPU time than the cluster. So would Perl's module for the constants.
+OBSERVER = r"""my ($unix, $inet, $stream, $request) = (1, 2, 1, '{"request": "status"}');
+$SIG{PIPE} = "IGNORE";
+socket(SERVER, $inet, $stream, 0) && bind(SERVER, pack("Snx12", $inet, shift)) && listen(SERVER, 5) or die $!;
+while (accept(LINK, SERVER)) {
+    if (<LINK> eq "drbd\n") {
+        print LINK <SOURCE> if open(SOURCE, "/proc/drbd");
+    } elsif (socket(SOURCE, $unix, $stream, 0) && connect(SOURCE, pack("SZ*", $unix, "/run/muster/musterd.sock"))) {
+        syswrite(SOURCE, pack("a4 V V/a", "MUS1", 1, $request));
+        print LINK $reply if read(SOURCE, $header, 12) && read(SOURCE, $reply, unpack("x8 V", $header));
+    }
+    close(SOURCE);
+    close(LINK);
+}
+"""
 # By default the token circles 30 times after each message, which is most of the cost of an idle guest.
-COROSYNC = corosync_conf(NAMES, """token: 8000
-join: 500
-seqno_unchanged_const: 3
-crypto_cipher: aes128
+TOTEM = "join: 500\nseqno_unchanged_const: 1\n"
+# Kronosnet's threads and encryption take a third of the CPU time. Joining a node and copying files need them.
+PLAIN_UDP = "transport: udpu\ncrypto_cipher: none\ncrypto_hash: none\n"
+KRONOSNET = """crypto_cipher: aes128
 crypto_hash: sha1
 interface {
 linknumber: 0
@@ -48,19 +66,21 @@ knet_ping_interval: 1000
 knet_ping_timeout: 6000
 knet_pong_count: 1
 }
-""") + "logging {\nsyslog_priority: warning\n}\n"
+"""
+LOGGING = "logging {\nsyslog_priority: warning\n}\n"
 # The resource defaults are those of "muster cluster init", which would cost more than the boot.
 CONFIGURATION = """primitive power stonith:fence_pair params pcmk_host_list=node1,node2
 rsc_defaults resource-stickiness=1 migration-threshold=3 failure-backoff=10s
 op_defaults timeout=120s
 """
 FILES = {
-    "etc/corosync/corosync.conf": COROSYNC,
     "etc/corosync/authkey": os.urandom(128).hex(),
     "etc/modprobe.d/test.conf": "blacklist sctp\nblacklist crc32c_intel\n",
     "usr/local/lib/test-shell": LISTENER,
     "usr/local/lib/test-command": COMMAND,
-    "etc/systemd/system/musterd.service.d/slow.conf": "[Service]\nWatchdogSec=0\nTimeoutStartSec=600\n",
+    "usr/local/lib/test-observer": OBSERVER,
+    "etc/systemd/system/musterd.service.d/slow.conf": "[Service]\nWatchdogSec=0\nTimeoutStartSec=600\n"
+                                                      "Environment=SYSTEMD_BUS_TIMEOUT=600\n",
     # Locking its memory takes Corosync longer than the rest of its start.
     "etc/systemd/system/corosync.service.d/slow.conf":
         "[Service]\nPrivateTmp=no\nCapabilityBoundingSet=~CAP_IPC_LOCK CAP_SYS_RESOURCE\n",
@@ -81,12 +101,17 @@ ln -s /lib/systemd/system/corosync.service etc/systemd/system/multi-user.target.
 rm -f var/lib/dbus/machine-id lib/systemd/system-generators/rpc-pipefs-generator \\
     lib/systemd/system/sysinit.target.wants/*setup-dev* lib/systemd/system/local-fs.target.wants/*
 find lib/systemd/system/sockets.target.wants -type l ! -name '*journald*' ! -name 'dbus*' -delete
+# Each unit that another one mentions makes every reload slower.
+cd lib/systemd/system
+rm -rf initrd* rescue* emergency* graphical* runlevel* remote-* *setup*.target *machines* docker.* containerd.* \\
+    systemd-fsck* systemd-pcr* systemd-re[mp]* systemd-sys[eu]* systemd-update* time-* syslog.socket *-audit.socket \\
+    corosync-q* dbus-org* default.target
 """
 BUSY_DIRECTORIES = ["etc", "usr/lib/systemd", "usr/lib/drbd", "usr/lib/ocf", "usr/lib/tmpfiles.d", "usr/libexec/muster",
                     "usr/share/dbus-1", "usr/lib/locale/C.utf8"]
 BUSY_PROGRAMS = """/usr/lib/systemd/systemd /usr/local/lib/busybox /usr/lib/*/kronosnet/crypto_nss.so awk basename bash
-    blkid cat corosync cut date dbus-daemon dirname drbdadm drbdmeta drbdsetup expr findmnt grep id ip ln logger mkdir
-    modprobe mount muster muster-guard musterd perl readlink rm rsync sed sh sleep systemctl systemd-run
+    blkid cat corosync cut date dbus-daemon dirname drbdadm drbdmeta drbdsetup env expr findmnt grep id ip ln logger
+    mkdir modprobe mount muster muster-guard musterd perl readlink rm rsync sed sh sleep systemctl systemd-run
     systemd-tmpfiles tr umount uname"""
 CUTS = {"all": "drop", "mirror": "tcp dport 7788-7799 drop; tcp sport 7788-7799 drop", "none": ""}
 
@@ -183,6 +208,22 @@ class Node(Guest):
 
     def grow_disk(self) -> None:
         self.control("block_resize", **{"node-name": "data", "size": 2 * os.path.getsize(self.disk)})
+
+    def observe(self, subject: str) -> str:
+        address = f"192.0.2.{self.node}", OBSERVER_PORT
+        with contextlib.suppress(OSError), socket.create_connection(address, 60) as link:
+            link.sendall(f"{subject}\n".encode())
+            return link.makefile().read()
+        return ""
+
+    def read_drbd(self) -> str:
+        return self.observe("drbd") if self.is_on() else ""
+
+    def read_status(self) -> dict[str, Any]:
+        """Returns what "muster status --format json" prints, or nothing while the node or its daemon is down."""
+        with contextlib.suppress(ValueError):
+            return dict(json.loads(self.observe("status")).get("result", {}))
+        return {}
 
     def exec(self, command: str) -> tuple[int, str]:
         return execute(self.node, command)
@@ -288,7 +329,8 @@ def find_tree() -> str:
 
 
 @contextlib.contextmanager
-def start_pair(logs: Path, packages: Sequence[str] = (), disk_mb: int = 512) -> Iterator[Pair]:
+def start_pair(logs: Path, packages: Sequence[str] = (), disk_mb: int = 512, transport: str = KRONOSNET,
+               token_ms: int = 8000) -> Iterator[Pair]:
     """Starts the cluster. The directory 'logs' receives their journals, and is their /host."""
     tree = find_tree()
     with prepare() as image, network(), contextlib.ExitStack() as stack:
@@ -298,6 +340,8 @@ def start_pair(logs: Path, packages: Sequence[str] = (), disk_mb: int = 512) -> 
         subprocess.run(["sh", "-c", ADJUST, "sh", image.files.root, tree], check=True, timeout=WAIT_S)
         for path, text in FILES.items():
             image.files.write(path, text)
+        image.files.write("etc/corosync/corosync.conf",
+                          corosync_conf(NAMES, f"token: {token_ms}\n{TOTEM}{transport}") + LOGGING)
         shutil.copy(HERE / "fence_pair", image.files.path("usr/sbin"))
         shutil.copy(image.unpacked / "bin/busybox", image.files.path("usr/local/lib"))
         image.copy_to_disk(BUSY_DIRECTORIES, BUSY_PROGRAMS)

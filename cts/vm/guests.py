@@ -27,6 +27,7 @@ BRIDGE = "ring"  # The interface that cts/lab/bmc.py expects.
 # The other options omit self-tests, hardening and tracing, which are slow in emulation.
 KERNEL_OPTIONS = ("console=ttyS0 quiet norandmaps mitigations=off cryptomgr.notests init_on_alloc=0 audit=0"
                   " no_timer_check tsc=reliable nowatchdog rodata=off lsm=capability noreplace-smp"
+                  " preempt=none transparent_hugepage=never psi=0 hardened_usercopy=off SYSTEMD_BUS_TIMEOUT=600"
                   " initcall_blacklist=tracer_init_tracefs,trace_eval_init,ftrace_check_for_weak_functions,"
                   "init_kprobe_trace,load_system_certificate_list,init_ima,i8042_init,slab_sysfs_init")
 
@@ -65,7 +66,8 @@ class Guest:
     def start(self) -> None:
         self.kill()
         self.link("up")
-        run_on_host("ip", "netns", "exec", NAMESPACE, "qemu-system-x86_64", "-machine", "q35", "-accel", "tcg",
+        run_on_host("ip", "netns", "exec", NAMESPACE, "env", "GLIBC_TUNABLES=glibc.malloc.hugetlb=1",
+                    "qemu-system-x86_64", "-machine", "q35", "-accel", "tcg",
                     "-m", str(self.memory_mb), "-nodefaults", "-display", "none",
                     "-append", f"{KERNEL_OPTIONS} guest_number={self.node}",
                     "-serial", f"file:{self.base}.console",

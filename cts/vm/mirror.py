@@ -27,12 +27,12 @@ import time
 from typing import Any, Callable, Iterator
 
 sys.dont_write_bytecode = True
-from cluster_pair import Node, Pair, log_directory, start_pair
+from cluster_pair import PLAIN_UDP, Node, Pair, log_directory, start_pair
 from record_service import Service, wait_until
 
 DISK_MB = 128
 WRITE_PAUSE_S = 0.5
-STATUS_PAUSE_S = 3
+STATUS_PAUSE_S = 2
 # How long the status may lag behind DRBD. It includes Corosync's timeouts, on a loaded host.
 STATUS_LAG_S = 60
 PROOF_PROBABILITY = 0.15
@@ -43,20 +43,8 @@ def require(is_true: object, problem: str) -> None:
         raise AssertionError(problem)
 
 
-def read_drbd(node: Node) -> str:
-    return node.exec('echo "$(</proc/drbd)"')[1] if node.is_on() else ""
-
-
-def read_status(node: Node) -> dict[str, Any]:
-    """The result is empty while the node or its daemon is down."""
-    try:
-        return dict(json.loads(node.exec("muster status --format json 2>/dev/null")[1]))
-    except ValueError:
-        return {}
-
-
 def read_tolerance(node: Node) -> object:
-    return read_status(node).get("cluster", {}).get("tolerates")
+    return node.read_status().get("cluster", {}).get("tolerates")
 
 
 def find_remedy(status: dict[str, Any], command: str) -> str:
@@ -81,7 +69,7 @@ class Round:
         return self.pair.nodes[2 - node.node]
 
     def find_primary(self) -> Node:
-        found = [node for node in self.pair.nodes if "ro:Primary" in read_drbd(node)]
+        found = [node for node in self.pair.nodes if "ro:Primary" in node.read_drbd()]
         require(len(found) == 1, f"DRBD has {len(found)} primaries")
         return found[0]
 
@@ -91,11 +79,11 @@ class Round:
         return node
 
     def wait_drbd(self, node: Node, pattern: str) -> None:
-        wait_until(lambda: re.search(pattern, read_drbd(node)), f'"{pattern}" in /proc/drbd of {node.name}', 2)
+        wait_until(lambda: re.search(pattern, node.read_drbd()), f'"{pattern}" in /proc/drbd of {node.name}')
 
     def wait_remedy(self, node: Node, command: str) -> str:
-        wait_until(lambda: find_remedy(read_status(node), command), f'the status to name "{command}"', STATUS_PAUSE_S)
-        return find_remedy(read_status(node), command)
+        wait_until(lambda: find_remedy(node.read_status(), command), f'the status to name "{command}"', STATUS_PAUSE_S)
+        return find_remedy(node.read_status(), command)
 
     def run_remedy(self, node: Node, command: str) -> None:
         node.run(f"{self.wait_remedy(node, command)} --yes")
@@ -115,13 +103,13 @@ class Round:
         """The only running node must not use its copy, and must name the way out."""
         self.wait_remedy(node, "mirror promote")
         node.run("muster wait --timeout 300")
-        require("ro:Primary" not in read_drbd(node), f"{node.name} was promoted without a current copy")
+        require("ro:Primary" not in node.read_drbd(), f"{node.name} was promoted without a current copy")
         require(not read_tolerance(node), "the status states a tolerance during an outage")
 
     def is_recovered(self) -> bool:
-        if not all("cs:" in read_drbd(node) for node in self.pair.nodes):
+        if not all("cs:" in node.read_drbd() for node in self.pair.nodes):
             return False
-        status = read_status(self.primary)
+        status = self.primary.read_status()
         if self.is_forced and (command := find_remedy(status, "mirror discard")):
             self.is_forced = False
             self.details.append("split brain")
@@ -129,7 +117,7 @@ class Round:
         if not status.get("cluster", {}).get("tolerates"):
             return False
         for node in self.pair.nodes:
-            state = read_drbd(node)
+            state = node.read_drbd()
             require("ds:UpToDate/UpToDate" in state, f"the tolerance is 1, but {node.name} has:\n{state}\n{status}")
         return bool(status["cluster"]["idle"])
 
@@ -178,7 +166,7 @@ class Round:
         self.run_remedy(self.other(node), "mirror replace")
 
     def set_resync_options(self, options: str) -> None:
-        minor = re.findall(r"(\d+): cs:", read_drbd(self.secondary))[0]
+        minor = re.findall(r"(\d+): cs:", self.secondary.read_drbd())[0]
         self.secondary.run(f"drbdsetup disk-options {minor} {options}")
 
     def start_slow_resync(self) -> None:
@@ -277,6 +265,13 @@ class Round:
         self.start_slow_resync()
         self.lose(self.secondary)
 
+    def fault_resync_power_both(self) -> None:
+        """The source has the same metadata as if its disk had failed at the end of the resynchronization."""
+        self.start_slow_resync()
+        self.lose_both()
+        self.boot_alone(self.primary)
+        self.expect_outage(self.primary)
+
     def fault_resync_cut(self) -> None:
         self.start_slow_resync()
         self.fault_cut_mirror()
@@ -351,7 +346,7 @@ def main() -> None:
                         help=f"inject these faults in order: {', '.join(FAULTS)}")
     options = parser.parse_args()
     faults = options.faults or list(itertools.islice(draw_faults(options.seed), options.rounds))
-    with log_directory() as logs, start_pair(logs, disk_mb=DISK_MB) as pair:
+    with log_directory() as logs, start_pair(logs, disk_mb=DISK_MB, transport=PLAIN_UDP) as pair:
         service = Service(pair, "shop", 0)
         service.start(pair.nodes[0])
         with service.client(WRITE_PAUSE_S, "192.0.2.1"):

@@ -6,7 +6,6 @@ Sets up and repairs a mirror on real DRBD, as muster-mirror(8) describes. The sc
 pair of guests, and "setup" always runs. After each repair, both disks must have every file.
 """
 
-import json
 import re
 import sys
 import time
@@ -63,8 +62,8 @@ class Scenarios:
     def await_sync(self) -> None:
         end = time.monotonic() + WAIT_S
         while True:
-            status = json.loads(self.one.exec("muster status --format json")[1])
-            states = {one["replication"]["state"] for one in status["resources"] if "replication" in one}
+            status = self.one.read_status()
+            states = {one["replication"]["state"] for one in status.get("resources", []) if "replication" in one}
             if states == {"primary", "sync"} and status["cluster"]["idle"]:
                 return
             assert time.monotonic() < end, self.one.exec("muster status")[1]
