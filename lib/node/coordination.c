@@ -9,6 +9,8 @@
 #include "model/failure_mark.h"
 #include "node/core_private.h"
 #include "replica/fence.h"
+#include "replica/grace.h"
+#include "replica/omission.h"
 #include "replica/remotes.h"
 #include "replica/runner.h"
 #include "sched/sched.h"
@@ -151,6 +153,18 @@ tick_consider(struct mu_core *core)
     (void)mu_outbox_send(
         core, MU_MSG_TICK, MU_LANE_VIEW,
         mu_body_encode(&core->scratch, mu_body_tick, &tick));
+}
+
+/* The return of a reduced daemon suspends planning again. A plan in its absence could stop a
+ * resource that no later plan starts. Without quorum, the stops must not wait. */
+static bool
+is_reduced_daemon_away(const struct mu_state *state)
+{
+    return state->is_quorate &&
+           MU_ANY(node, state->nodes, state->nodes_count,
+                  node->state == MU_NODE_STATE_LOST_GRACE && mu_state_is_voter(node) &&
+                      state->wall_ms - node->since_ms < mu_grace_daemon_ms(state) &&
+                      mu_omission_is_published(state, node->id));
 }
 
 /* When the cluster comes up, nodes that nobody has seen yet get a moment: what
@@ -334,7 +348,7 @@ is_plan_due(const struct mu_core *core)
 
     if (!state->config || core->coordination.decide_sequence != 0 ||
         is_waiting_for_nodes(state) || has_other_zone(core) ||
-        is_cluster_shutdown_partial(core) ||
+        is_cluster_shutdown_partial(core) || is_reduced_daemon_away(state) ||
         !mu_instant_is_due(merge_awaited(core), core->now)) {
         return false;
     }
@@ -632,7 +646,8 @@ mu_coordination_deadline(const struct mu_core *core)
                                        core->coordination.decide_timeout_ms));
     }
     if (!core->state.config || is_waiting_for_nodes(&core->state) ||
-        has_other_zone(core) || is_cluster_shutdown_partial(core)) {
+        has_other_zone(core) || is_cluster_shutdown_partial(core) ||
+        is_reduced_daemon_away(&core->state)) {
         return deadline; /* The next TICK looks again. */
     }
     if (!mu_instant_is_due(merge_awaited(core), core->now)) {
