@@ -643,23 +643,25 @@ is_recovered(const struct mu_state *state, const struct mu_state_history *failur
     return last && last->call_id > failure->call_id && !mu_evidence_is_failure(last);
 }
 
-/* After the proof, the record of an old failure would have its node fenced. The fail count stays.
- */
-static void
-waived_failures_delete(struct mu_apply *apply, uint32_t node_id, uint64_t key)
+/* Once 'agent' (null: any) is no longer listed, the record of an old failure would have its node
+ * fenced. The fail count stays. Returns whether any fencing was waived. */
+static bool
+waived_failures_delete(struct mu_state *state, uint32_t node_id,
+                       const struct mu_state_new_agent *agent, struct mu_arena *scratch)
 {
-    struct mu_state *state = apply->state;
     const struct mu_state_node_history *history = mu_state_node_history(state, node_id);
     MU_VEC(const char *) ids = {0};
+    bool is_waived = false;
 
     for (uint32_t i = 0; i < history->count; i++) {
         const struct mu_state_history *row = &history->rows[i];
 
-        if (row->slot == MU_SLOT_FAILURE && key_make(row->op.resource, row->agent) == key &&
-            mu_unproven_is_fencing_waived(state, row, apply->scratch)) {
-            mu_apply_touch(apply);
+        if (row->slot == MU_SLOT_FAILURE &&
+            (!agent || key_make(row->op.resource, row->agent) == agent->key) &&
+            mu_unproven_is_fencing_waived(state, row, scratch)) {
+            is_waived = true;
             if (is_recovered(state, row)) {
-                *mu_vec_add(apply->scratch, &ids) = row->op.resource;
+                *mu_vec_add(scratch, &ids) = row->op.resource;
             }
         }
     }
@@ -668,6 +670,7 @@ waived_failures_delete(struct mu_apply *apply, uint32_t node_id, uint64_t key)
                                                                .resource = ids.items[i],
                                                                .failures_only = true});
     }
+    return is_waived;
 }
 
 void
@@ -683,7 +686,10 @@ mu_unproven_check_proof(struct mu_apply *apply, const struct mu_state_history *e
     }
     key = agent->key;
     for (uint32_t i = 0; i < apply->state->nodes_count; i++) {
-        waived_failures_delete(apply, apply->state->nodes[i].id, key);
+        if (waived_failures_delete(apply->state, apply->state->nodes[i].id, agent,
+                                   apply->scratch)) {
+            mu_apply_touch(apply);
+        }
     }
     list->serial += agent->store_ms == 0;
     key_remove(list, key);
@@ -726,6 +732,13 @@ mu_unproven_on_view(struct mu_state *state)
         }
     }
     if (!is_supported) {
+        struct mu_arena scratch;
+
+        mu_arena_init(&scratch, state->arena->size_max);
+        for (uint32_t i = 0; state->unproven.agents_count > 0 && i < state->nodes_count; i++) {
+            (void)waived_failures_delete(state, state->nodes[i].id, NULL, &scratch);
+        }
+        mu_arena_done(&scratch);
         state->unproven = (struct mu_state_unproven){0};
     }
 }
