@@ -70,6 +70,7 @@ job_await(struct mu_data_task *task)
         }
         (void)poll(NULL, 0, POLL_MS);
     }
+    mu_field_set(task->reply, "active", json_false());
     return json_object_update_new(task->reply, json_load_file(job_reply, 0, NULL)) == 0 ||
            mu_data_fail(task, "the transfer was killed; see \"journalctl -u %s\"", job_unit);
 }

@@ -89,16 +89,27 @@ hold_commit(struct mu_protect *protect, mu_cib_edit_change *change)
     return code;
 }
 
+static bool
+is_switch_recorded(const struct mu_data *data)
+{
+    return data->phase > (data->is_configured ? MU_DATA_MOVED : MU_DATA_CLAIMED);
+}
+
 /* After a failure, the cluster resumes control if its configuration describes the current data. */
 static int
-failure_report(struct mu_protect *protect)
+failure_report(struct mu_protect *protect, bool has_only_copied)
 {
     const struct mu_data *data = protect->data;
     const json_t *reply =
         mu_data_read_records(protect) ? NULL : mu_data_get_reply(protect, protect->takeover.holder);
+    const bool is_unsettled = !json_object_get(reply, "record") || json_object_get(reply, "job");
 
-    if (!json_object_get(reply, "record") || json_object_get(reply, "job") ||
-        data->phase > (data->is_configured ? MU_DATA_MOVED : MU_DATA_CLAIMED)) {
+    if (is_unsettled && has_only_copied) {
+        mu_tool_warn(
+            protect->tool,
+            "the command has not stopped the service, but the copy might still be running on node \"%s\"; repeat the command",
+            protect->takeover.holder->name);
+    } else if (is_unsettled || is_switch_recorded(data)) {
         mu_tool_warn(
             protect->tool,
             "the service might be stopped on node \"%s\", and cannot fail over until the command is complete",
@@ -119,7 +130,10 @@ transfer_run(struct mu_protect *protect, const char *copy, const char *change)
     mu_tool_say(protect->tool, "copying the data on %s", node);
     code = mu_data_run_job(protect, copy, true);
     code = code ? code : mu_protect_block_signals();
-    if (!code && protect->data->has_group) {
+    if (code) {
+        return failure_report(protect, !is_switch_recorded(protect->data));
+    }
+    if (protect->data->has_group) {
         code = hold_commit(protect, hold_add);
         code = code ? code : mu_protect_await_idle(protect, node);
     }
@@ -127,7 +141,7 @@ transfer_run(struct mu_protect *protect, const char *copy, const char *change)
         mu_tool_say(protect->tool, "copying the last changes, and restarting the service");
         code = mu_data_run_job(protect, change, false);
     }
-    return code ? failure_report(protect) : MU_TOOL_OK;
+    return code ? failure_report(protect, false) : MU_TOOL_OK;
 }
 
 static int

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/file.h>
 #include <unistd.h>
 
@@ -10,7 +11,7 @@
 #include "tools/common/cli/field.h"
 #include "tools/muster/protect/data.h"
 
-enum { PROGRESS_MS = 5000 };
+enum { PROGRESS_MS = 5000, RETRY_MS = 3000, ATTEMPTS_COUNT_MAX = 5 };
 
 static void
 task_set(struct mu_protect *protect, const char *action)
@@ -59,6 +60,30 @@ mu_data_get_reply(const struct mu_protect *protect, const struct mu_takeover_nod
     return json_object_get(protect->data->replies, node->name);
 }
 
+/* The job loads its node and outlives a restart of the daemon, so a failed poll is no failed job.
+ */
+static int
+job_poll(struct mu_protect *protect)
+{
+    const struct mu_takeover_node *holder = protect->takeover.holder;
+
+    for (int attempt = 1;; attempt++) {
+        /* A failed attempt must not become the error of a JSON result. */
+        const struct mu_tool_voice voice = mu_tool_hush(protect->tool);
+        const int code = action_collect(protect, "await", mu_protect_is_holder);
+        const json_t *reply = mu_data_get_reply(protect, holder);
+
+        mu_tool_speak(protect->tool, voice);
+        if (!mu_field_text(reply, "error") || json_object_get(reply, "active") ||
+            attempt == ATTEMPTS_COUNT_MAX || mu_protect_is_interrupted()) {
+            return mu_protect_report_errors(protect, protect->data->replies, code);
+        }
+        mu_tool_warn(protect->tool, "cannot read the progress on node \"%s\": %s; retrying",
+                     holder->name, mu_field_text(reply, "error"));
+        (void)poll(NULL, 0, RETRY_MS);
+    }
+}
+
 int
 mu_data_run_job(struct mu_protect *protect, const char *action, bool is_copy)
 {
@@ -70,7 +95,7 @@ mu_data_run_job(struct mu_protect *protect, const char *action, bool is_copy)
         const json_t *reply;
         int64_t copied;
 
-        code = mu_data_run_action(protect, "await", mu_protect_is_holder);
+        code = job_poll(protect);
         reply = mu_data_get_reply(protect, protect->takeover.holder);
         copied = mu_field_number(reply, "copied");
         if (!mu_field_is_true(reply, "active")) {
