@@ -5,6 +5,7 @@
 #include <fts.h>
 #include <linux/magic.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
@@ -133,7 +134,7 @@ contents_update(struct copy *copy, const FTSENT *entry, int from, int directory_
         !S_ISREG(old.st_mode)) {
         return true;
     }
-    copy->bytes += old.st_blocks * SECTOR_BYTES;
+    copy->bytes += entry->fts_statp->st_blocks * SECTOR_BYTES;
     if (copy->copied_count > 0 &&
         bsearch(&version, copy->copied, copy->copied_count, sizeof(version), versions_compare)) {
         return true;
@@ -278,6 +279,21 @@ usage_read(const char *path)
     return (int64_t)(system.f_blocks - system.f_bfree) * system.f_bsize;
 }
 
+/* Zeros take no space in the copy, so the bytes that rsync has read count if they are more. */
+static int64_t
+progress_estimate(pid_t pid, int64_t allocated)
+{
+    char path[32];
+    char text[64] = "";
+    int64_t consumed;
+
+    (void)mu_text_format(path, sizeof(path), "/proc/%d/io", (int)pid);
+    consumed = mu_file_read(path, 0, text, sizeof(text) - 1) > 0
+                   ? strtoll(text + strlen("rchar:"), NULL, 10)
+                   : 0;
+    return consumed > allocated ? consumed : allocated;
+}
+
 /* A copy can take any time; the deadline is that of rsync, for an hour without any transfer. */
 static bool
 rsync_run(struct copy *copy, const char *const *argv, const char *root)
@@ -292,7 +308,7 @@ rsync_run(struct copy *copy, const char *const *argv, const char *root)
 
     if (pid > 0) {
         while (poll(&ending, 1, PROGRESS_MS) == 0) {
-            progress_write(copy, usage_read(root) - before);
+            progress_write(copy, progress_estimate(pid, usage_read(root) - before));
         }
         (void)close(ending.fd);
     }
