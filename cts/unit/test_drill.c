@@ -10,6 +10,7 @@
 #include "drill/json.h"
 #include "drill/results.h"
 #include "drill/takeover.h"
+#include "show/show.h"
 #include "whatif/verdict.h"
 
 #define MIRROR \
@@ -59,6 +60,8 @@ parse(const char *quoted)
 static const struct {
     const char *configuration, *check, *name, *own, *active, *result;
 } cases[] = {
+    {VOLUME, "validate-all", "", INVALID "'AH02291: Cannot access directory /b/logs/'", FOUND,
+     "partly tested"},
     {VOLUME, "file", "/b/x", "'need': 4", FOUND, "partly tested"},
     {APP, "data", "/d", FOUND, FOUND ", 'use': 3", "failed"},
     {APP, "data", "/d", FOUND, FOUND ", 'use': 2", "passed"},
@@ -295,6 +298,26 @@ START_TEST(missing_linked_settings_do_not_refuse_a_takeover)
 }
 END_TEST
 
+static const char *const guards[][2] = {
+    {"clone a-b-mirror app meta is-managed=false", "muster resource manage a-b-mirror"},
+    {"clone a-b-mirror app meta is-managed=false\nlocation a-b-mirror-setup a-b-mirror rule -inf: #uname ne n1",
+     "muster unprotect a-b"},
+    {"group a-b app meta maintenance=true\nlocation a-b-data-transfer a-b rule -inf: #uname ne n1",
+     "muster unprotect a-b"},
+};
+
+START_TEST(only_unprotect_undoes_the_guard_of_a_transfer)
+{
+    json_auto_t *overrides = NULL;
+
+    world_configure(&world, mu_text_make(&world.arena, APP "%s", guards[_i][0]));
+    overrides =
+        mu_show_overrides(&(struct mu_status_context){.snapshot = &world.snapshot}, &world.arena);
+    ck_assert_uint_eq(json_array_size(overrides), 1);
+    ck_assert_str_eq(mu_drill_get_text(json_array_get(overrides, 0), "clear"), guards[_i][1]);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -315,6 +338,8 @@ main(void)
     tcase_add_test(tcase, a_comparison_publishes_only_changes);
     tcase_add_test(tcase, a_comparison_is_frequent_only_after_a_change);
     tcase_add_loop_test(tcase, missing_linked_settings_do_not_refuse_a_takeover, 0, 2);
+    tcase_add_loop_test(tcase, only_unprotect_undoes_the_guard_of_a_transfer, 0,
+                        sizeof(guards) / sizeof(guards[0]));
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "model/override.h"
 #include "replica/drill_fence.h"
@@ -60,6 +61,35 @@ override_json(const struct mu_status_context *sight, const struct mu_override *o
         mu_show_time(one->until_ms == INT64_MAX ? 0 : one->until_ms),
         "once", one->is_once ? 1 : 0, "clear",
         clear_of(one, resource, scratch));
+}
+
+/* While "muster protect" moves data, it takes the group or its mirror out of management, and pins
+ * it with a constraint. Ending only the override could fence the node or start on old data. */
+static void
+transfer_describe(json_t *override, const struct mu_config *config, const struct mu_override *one,
+                  struct mu_arena *scratch)
+{
+    const bool is_mirror = one->kind == MU_OVERRIDE_UNMANAGED;
+    const char *name;
+    const char *pin;
+
+    if (one->resource == MU_CONFIG_NONE || (!is_mirror && one->kind != MU_OVERRIDE_MAINTENANCE)) {
+        return;
+    }
+    name = config->resources[one->resource].id;
+    if (is_mirror && strrchr(name, '-')) {
+        name = mu_arena_strndup(scratch, name, (size_t)(strrchr(name, '-') - name));
+    }
+    pin = mu_text_make(scratch, "%s-%s", name, is_mirror ? "mirror-setup" : "data-transfer");
+    if (MU_ANY(location, config->locations, config->locations_count,
+               location->resource == one->resource && mu_text_equal(location->id, pin))) {
+        (void)json_object_update_new(
+            override,
+            json_pack("{s:s, s:s}", "ends",
+                      is_mirror ? "when \"muster protect\" has moved the data (repeat it if interrupted)"
+                                : "when the data has moved (repeat an interrupted command)",
+                      "clear", mu_text_make(scratch, "muster unprotect %s", name)));
+    }
 }
 
 /* Who set it, when and why, as far as the log of revisions tells. */
@@ -131,6 +161,7 @@ mu_show_overrides(const struct mu_status_context *sight,
         if (list.items[i].until_ms > sight->wall_ms || list.items[i].is_ours) {
             json_t *one = override_json(sight, &list.items[i], scratch);
 
+            transfer_describe(one, sight->snapshot->config, &list.items[i], scratch);
             if (sight->origins && i < sight->origins->count) {
                 origin_add(one, &sight->origins->items[i]);
             }

@@ -41,7 +41,8 @@ function endOf({until, ends, once}) {
 
 function overrideRow(one) {
   const [text, label, request] = kindOf(one);
-  const isOffered = request && mayEnd(one);
+  /* A resource's override with its own end guards a data transfer, which the button would break. */
+  const isOffered = request && mayEnd(one) && !(one.resource && one.ends);
   return el("li", {key: `${one.kind} ${one.id} ${one.node}`, class: "ops-override"},
     el("div", null,
       el("p", null,
