@@ -157,6 +157,26 @@ class Inventory(unittest.TestCase):
         results = [found[f"certificate {self.top}/{name}"] for name in names]
         self.assertEqual([(one["keyed"], one.get("fault")) for one in results],
                          [(True, None), (False, None), (True, "has expired")])
+        own, other = ((self.top / name).read_text() for name in names[:2])
+        bad = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"
+        for text, is_damaged in ((own + bad, True), (bad, True), (other + bad, False),
+                                 (other.replace("CERTIFICATE", "TRUSTED CERTIFICATE"), False)):
+            path = self.write("b.crt", text)
+            found = self.take(config=f"{self.top}/app.conf")
+            self.assertEqual("fault" in found[f"certificate {path}"], is_damaged, text)
+
+    def test_only_an_error_about_run_excuses_a_configuration_test(self):
+        server = self.write("haproxy", f"#!/bin/sh\ncat {self.top}/output; exit 1\n", 0o755)
+        self.write("systemctl", "#!/bin/sh\necho LoadState=loaded\n"
+                                f"echo 'ExecStart={{ path={server} ; argv[]={server} ; }}'\n", 0o755)
+        for output, is_fault in (("[ALERT] cannot open '/run/a/map'", False), ("[ALERT] no /var/run/a", False),
+                                 ("[WARNING] socket /run/a/s\n[ALERT] unknown keyword", True),
+                                 ("[ALERT] parsing [/srv/run/a.cfg:1]", True)):
+            self.write("output", output)
+            found = self.take("app", task={"class": "systemd"})["validate-all "]
+            if "read-only" in found.get("skipped", ""):
+                self.skipTest("cannot prepare the namespaces")
+            self.assertEqual("fault" in found, is_fault, output)
 
     def test_floating_address(self):
         link = "ip link add v0 type veth peer name v1; ip address add 192.0.2.1/24 dev v0"

@@ -107,6 +107,23 @@ arguments_expand(struct mu_arena *arena, char *arguments, char *const *variables
     return text.data;
 }
 
+/* A server continues after these lines, so a path in them does not excuse the failure. */
+static const char *
+warnings_remove(struct mu_arena *arena, char *output)
+{
+    static const char warning[] =
+        "@(nginx: ?alert? could not open error log|* ?warn]|*:warn]|?WARNING]|?NOTICE]|AH*: Warning:)*";
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, arena);
+    for (const char *line; (line = strsep(&output, "\n"));) {
+        if (*line && !mu_inventory_matches(line, warning)) {
+            mu_text_buffer_add(&text, "%s\n", line);
+        }
+    }
+    return text.data ? text.data : "";
+}
+
 static void
 test_run(struct mu_inventory *inventory, const struct server *server, const char *program,
          char *arguments)
@@ -116,6 +133,7 @@ test_run(struct mu_inventory *inventory, const struct server *server, const char
         mu_inventory_add_subject(inventory, "validate-all", "", MU_DRILL_NEED_REQUIRED);
     char **variables = environment_make(inventory);
     MU_VEC(const char *) argv = {0};
+    const char *errors;
     char *output;
     int status;
 
@@ -138,18 +156,16 @@ test_run(struct mu_inventory *inventory, const struct server *server, const char
     if (status == 0 || (server->accepted && mu_inventory_matches(output, server->accepted))) {
         return;
     }
-    /* nginx first complains about its default log, and then continues. */
-    if (mu_inventory_matches(output, "nginx: ?alert? could not open error log*")) {
-        output += strcspn(output, "\n");
-    }
-    if (status < 0 || mu_inventory_matches(output, "*@(Read-only file system|/run/)*")) {
+    errors = warnings_remove(arena, output);
+    if (status < 0 ||
+        mu_inventory_matches(errors, "*@(Read-only file system|[![:alnum:]]?(/var)/run/)*")) {
         mu_drill_set_text(subject, "skipped", "the configuration cannot be tested without a start");
         return;
     }
     mu_drill_set_text(
         subject, "fault",
         mu_text_make(arena, "\"%s %s\" rejects the configuration", program, server->option));
-    mu_inventory_set_detail(inventory, subject, output);
+    mu_inventory_set_detail(inventory, subject, errors);
 }
 
 void

@@ -75,6 +75,38 @@ chain_examine(struct mu_inventory *inventory, json_t *subject, gnutls_x509_crt_t
     }
 }
 
+/* Returns whether 'text' has several certificates, and is not the chain of one of the keys. */
+static bool
+is_bundle(const struct mu_inventory *inventory, char *text)
+{
+    const char *begin = strstr(text, "-----BEGIN CERT");
+    const gnutls_datum_t pem = datum_make(text);
+    gnutls_x509_crt_t first;
+    bool is_keyed;
+
+    if (!begin || !strstr(begin + 1, "-----BEGIN CERT") || gnutls_x509_crt_init(&first) < 0) {
+        return false;
+    }
+    is_keyed =
+        gnutls_x509_crt_import(first, &pem, GNUTLS_X509_FMT_PEM) == 0 && has_key(inventory, first);
+    gnutls_x509_crt_deinit(first);
+    return !is_keyed;
+}
+
+/* OpenSSL accepts files that GnuTLS rejects. The check "file" still compares their content. */
+static void
+unparsable_examine(const struct mu_inventory *inventory, json_t *subject, char *text)
+{
+    if (text && strstr(text, "-----BEGIN TRUSTED CERTIFICATE")) {
+        mu_field_set(subject, "exists", json_true());
+        mu_drill_set_text(subject, "skipped", "the format TRUSTED CERTIFICATE is not supported");
+    } else if (text && is_bundle(inventory, text)) {
+        mu_field_set(subject, "exists", json_true());
+    } else {
+        mu_drill_set_text(subject, "fault", text ? "is damaged" : "not found");
+    }
+}
+
 static void
 certificate_add(struct mu_inventory *inventory, const char *path)
 {
@@ -91,7 +123,7 @@ certificate_add(struct mu_inventory *inventory, const char *path)
     text = mu_inventory_read_file(inventory, path, NULL);
     pem = datum_make(text ? text : mu_arena_strdup(inventory->arena, ""));
     if (gnutls_x509_crt_list_import2(&chain, &count, &pem, GNUTLS_X509_FMT_PEM, 0) < 0) {
-        mu_drill_set_text(subject, "fault", text ? "is damaged" : "not found");
+        unparsable_examine(inventory, subject, text);
         return;
     }
     mu_field_set(subject, "exists", json_true());
