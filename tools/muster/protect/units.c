@@ -155,6 +155,9 @@ units_review(struct mu_protect *protect)
                 unit->name);
         }
         jobs_review(protect, unit);
+        if (!code && protect->data) {
+            mu_tool_say(protect->tool, "comparing the nodes for unit \"%s\"", unit->name);
+        }
         code = code ? code : mu_protect_compare_nodes(protect, unit);
     }
     return code;
