@@ -318,6 +318,24 @@ START_TEST(only_unprotect_undoes_the_guard_of_a_transfer)
 }
 END_TEST
 
+START_TEST(a_checked_kernel_server_with_a_helper_causes_no_warning)
+{
+    json_auto_t *facts = parse(mu_text_make(
+        &world.arena,
+        "{'n1': {'LoadState': 'loaded', 'Id': 'nfs.service', 'Type': 'oneshot', 'RemainAfterExit': 'yes', 'start_ms': 1, 'stop_ms': 1, "
+        "'can_be_exclusive': true, 'starter': 'm.service', 'BoundBy': 'm.service', '%s': 'm.service'}}",
+        _i ? "After" : "Before"));
+    struct mu_takeover takeover = {
+        .arena = &world.arena, .check = _i ? "tcp://127.0.0.1:2049" : NULL, .is_unit_new = true};
+
+    *mu_vec_add(&world.arena, &takeover.nodes) = (struct mu_takeover_node){.name = "n1"};
+    *mu_vec_add(&world.arena, &takeover.units) =
+        (struct mu_takeover_unit){.name = "nfs.service", .facts = facts, .is_new = true};
+    mu_takeover_review_facts(&takeover);
+    ck_assert_uint_eq(takeover.findings.count, _i ? 0 : 2);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -340,6 +358,7 @@ main(void)
     tcase_add_loop_test(tcase, missing_linked_settings_do_not_refuse_a_takeover, 0, 2);
     tcase_add_loop_test(tcase, only_unprotect_undoes_the_guard_of_a_transfer, 0,
                         sizeof(guards) / sizeof(guards[0]));
+    tcase_add_loop_test(tcase, a_checked_kernel_server_with_a_helper_causes_no_warning, 0, 2);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

@@ -189,12 +189,12 @@ static void
 unit_activation_review(struct mu_takeover *takeover, const char *unit, const json_t *facts,
                        const struct mu_takeover_node *node)
 {
-    if (mu_drill_field_equals(facts, "Type", "oneshot") && !has_protected_part(takeover, facts)) {
+    const bool remains = mu_drill_field_equals(facts, "RemainAfterExit", "yes");
+
+    if (mu_drill_field_equals(facts, "Type", "oneshot") && !(remains && takeover->check) &&
+        !has_protected_part(takeover, facts)) {
         mu_takeover_add_finding(
-            takeover,
-            mu_drill_field_equals(facts, "RemainAfterExit", "yes") ? MU_TAKEOVER_WARNING
-                                                                   : MU_TAKEOVER_REFUSAL,
-            "unit",
+            takeover, remains ? MU_TAKEOVER_WARNING : MU_TAKEOVER_REFUSAL, "unit",
             "unit \"%s\" has Type=oneshot and no process to monitor; specify the unit that runs "
             "the server, or see muster-schedule(8) for periodic tasks",
             unit);
@@ -242,6 +242,14 @@ follows_group(const struct mu_takeover *takeover, const char *name,
                           name, mu_drill_get_text(mu_takeover_get_facts(unit, node), "Triggers")));
 }
 
+/* A unit that starts before the service and stops with it, as nfs-mountd does, is part of it. */
+static bool
+is_helper(const char *name, const json_t *facts)
+{
+    return mu_names_is_among(name, mu_drill_get_text(facts, "BoundBy")) &&
+           mu_names_is_among(name, mu_drill_get_text(facts, "After"));
+}
+
 static void
 unit_starter_review(struct mu_takeover *takeover, const struct mu_takeover_unit *unit,
                     const struct mu_takeover_node *node)
@@ -255,6 +263,9 @@ unit_starter_review(struct mu_takeover *takeover, const struct mu_takeover_unit 
         }
         if (!node->is_remote &&
             mu_field_is_true(mu_takeover_get_facts(unit, node), "can_be_exclusive")) {
+            if (is_helper(starter, mu_takeover_get_facts(unit, node))) {
+                continue;
+            }
             mu_takeover_add_finding(
                 takeover, MU_TAKEOVER_WARNING, "unit",
                 "\"%s\" depends on unit \"%s\", which runs on one node only; if they belong together, specify both units",
