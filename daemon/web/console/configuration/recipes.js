@@ -26,6 +26,11 @@ export const FORMS = {
     summary: "A running database gets synchronous standbys and a virtual IP address. Enter postgresql as the unit.",
     path: "protect",
   },
+  "web-mariadb": {
+    title: "Web application with MariaDB",
+    summary: "A web server and its database fail over with their files. First prepare the nodes as in the manual: recipes/web-mariadb.md.",
+    path: "protect",
+  },
   "nfs-drbd": {
     title: "NFS server on DRBD",
     summary: "Two nodes serve one NFS export from a mirrored disk. First prepare the nodes as in the manual: recipes/nfs-drbd.md.",
