@@ -72,6 +72,7 @@ LOGGING = "logging {\nsyslog_priority: warning\n}\n"
 CONFIGURATION = """primitive power stonith:fence_pair params pcmk_host_list=node1,node2
 rsc_defaults resource-stickiness=1 migration-threshold=3 failure-backoff=10s
 op_defaults timeout=120s
+property pe-input-series-max=0
 """
 FILES = {
     "etc/corosync/authkey": os.urandom(128).hex(),

@@ -36,11 +36,14 @@ sync
 
 
 def wait_until(is_done: Callable[[], object], what: str, pause_s: float = 1, limit_s: float = TIMEOUT_S) -> None:
-    end = time.monotonic() + limit_s
+    """A slow reply lengthens the pause, so that polling does not starve a guest."""
+    asked = time.monotonic()
+    end = asked + limit_s
     while not is_done():
         if time.monotonic() > end:
             raise AssertionError(f"timed out after {limit_s} s while waiting for {what}")
-        time.sleep(pause_s)
+        time.sleep(pause_s + min(2 * (time.monotonic() - asked), 5))
+        asked = time.monotonic()
 
 
 class Service:
