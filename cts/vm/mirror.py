@@ -166,11 +166,13 @@ class Round:
         self.run_remedy(self.other(node), "mirror replace")
 
     def set_resync_options(self, options: str) -> None:
-        minor = re.findall(r"(\d+): cs:", self.secondary.read_drbd())[0]
-        self.secondary.run(f"drbdsetup disk-options {minor} {options}")
+        """The nodes exchange these options when they connect, so each node with a disk needs them."""
+        for node in self.pair.nodes:
+            for minor in re.findall(r"(\d+): cs:.* ds:(?!Diskless)", node.read_drbd()):
+                node.run(f"/lib/drbd/drbdsetup-84 disk-options {minor} {options}")
 
     def start_slow_resync(self) -> None:
-        """The resynchronization would take more than three minutes, until a new attachment of the disk."""
+        """The resynchronization would take more than three minutes, until finish_resync()."""
         self.set_resync_options("--c-plan-ahead=0 --resync-rate=40k")
         self.cut_mirror()
         self.primary.run(f"dd if=/dev/zero of={self.service.directory}/ballast bs=1M count=8 conv=fsync")
@@ -179,7 +181,7 @@ class Round:
         self.expect_service(self.primary)
 
     def finish_resync(self) -> None:
-        self.set_resync_options("--resync-rate=100M")
+        self.set_resync_options("--c-plan-ahead=20 --resync-rate=20M")
 
     def cut_mirror(self) -> None:
         self.pair.cut("mirror")
@@ -264,6 +266,7 @@ class Round:
     def fault_resync_power_target(self) -> None:
         self.start_slow_resync()
         self.lose(self.secondary)
+        self.finish_resync()
 
     def fault_resync_power_both(self) -> None:
         """The source has the same metadata as if its disk had failed at the end of the resynchronization."""
@@ -280,6 +283,7 @@ class Round:
     def fault_resync_disk(self) -> None:
         self.start_slow_resync()
         self.replace_disk(self.secondary)
+        self.finish_resync()
 
     def fault_resync_drain(self) -> None:
         self.start_slow_resync()
