@@ -17,8 +17,8 @@ sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 import suite  # noqa: E402
 
 PROGRAM = os.path.abspath("daemon/muster-inventory")
-# A drill ignores paths with a directory named tmp.
-PARENT = next((path for path in (os.getcwd(), "/var/cache", os.path.expanduser("~"))
+# A drill ignores paths with a directory named tmp, and finds no data in a cache.
+PARENT = next((path for path in (os.getcwd(), "/var/lib", os.path.expanduser("~"))
                if "tmp" not in path.split("/") and os.access(path, os.W_OK)), None)
 SKIPPED = 77
 
