@@ -67,6 +67,14 @@ pair_require(struct mu_protect *protect)
     return MU_TOOL_OK;
 }
 
+static bool
+is_absent_everywhere(const struct mu_protect *protect, const char *directory)
+{
+    return MU_ALL(
+        node, protect->takeover.nodes.items, protect->takeover.nodes.count,
+        mu_field_contains(json_object_get(mu_data_get_reply(protect, node), "absent"), directory));
+}
+
 /* The node with the data is not known yet, but a typo need not wait for that. Returns 'code' if
  * each directory exists somewhere. */
 static int
@@ -74,9 +82,7 @@ absent_directories_report(const struct mu_protect *protect, int code)
 {
     mu_field_foreach_in(one, protect->data->directories)
     {
-        if (MU_ALL(node, protect->takeover.nodes.items, protect->takeover.nodes.count,
-                   mu_field_contains(json_object_get(mu_data_get_reply(protect, node), "absent"),
-                                     json_string_value(one)))) {
+        if (is_absent_everywhere(protect, json_string_value(one))) {
             code = mu_tool_reject(
                 protect->tool, MU_TOOL_FAILED, "--data",
                 "directory \"%s\" not found on any node; correct --data, or create the directory",
