@@ -28,12 +28,12 @@ export const FORMS = {
   },
   "web-mariadb": {
     title: "Web application with MariaDB",
-    summary: "A web server and its database fail over with their files. First prepare the nodes as in the manual: recipes/web-mariadb.md.",
+    summary: "A web server and its database fail over with their files. First follow the manual: recipes/web-mariadb.md.",
     path: "protect",
   },
   "nfs-drbd": {
     title: "NFS server on DRBD",
-    summary: "Two nodes serve one NFS export from a mirrored disk. First prepare the nodes as in the manual: recipes/nfs-drbd.md.",
+    summary: "Two nodes serve one NFS export from a mirrored disk. First follow the manual: recipes/nfs-drbd.md.",
     path: "protect",
   },
   "container": {
