@@ -155,7 +155,9 @@ mu_request_complete(const json_t *wish, struct mu_span in_force,
         unsigned char *end = part_copy(whole, in_force.data, (size_t)head);
 
         end = part_copy(end, middle.data, middle.size);
-        (void)part_copy(end, in_force.data + (in_force.size - (size_t)tail), (size_t)tail);
+        if (tail > 0) {
+            (void)part_copy(end, in_force.data + (in_force.size - (size_t)tail), (size_t)tail);
+        }
         request->xml = (struct mu_span){whole, size};
         mu_digest_to_text(mu_digest_of(whole, size), found);
     }
