@@ -99,7 +99,7 @@ mkdir -p host var/lib/drbd
 systemctl -q --root=. enable musterd
 ln -s /lib/systemd/system/corosync.service etc/systemd/system/multi-user.target.wants
 (cd usr/lib/tmpfiles.d && rm -f systemd* journal* x11* home* man-db* provision* static* tmp.conf var.conf)
-rm -f var/lib/dbus/machine-id lib/systemd/system-generators/rpc-pipefs-generator \\
+rm -f var/lib/dbus/machine-id \\
     lib/systemd/system/sysinit.target.wants/*setup-dev* lib/systemd/system/local-fs.target.wants/*
 find lib/systemd/system/sockets.target.wants -type l ! -name '*journald*' ! -name 'dbus*' -delete
 # Each unit that another one mentions makes every reload slower.
