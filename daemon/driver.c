@@ -795,6 +795,7 @@ on_changed(void *user)
     mu_crash_file_enter();
     mu_api_changed(driver->api);
     mu_crash_file_leave();
+    mu_readings_clear_returns(driver->readings);
     if (mu_core_is_quorate(driver->core) &&
         state->members_count == mu_state_count_voters(state)) {
         mu_ring_unblock_restore_qdevice(&driver->device_votes);

@@ -195,6 +195,30 @@ mu_readings_update_members(struct mu_readings_keeper *keeper)
     health_announce(keeper);
 }
 
+/* The next report can arrive before the history has seen a return. */
+static void
+report_store(struct mu_readings_keeper *keeper, const char *node, json_t *report)
+{
+    json_t *unseen = json_object_get(json_object_get(keeper->machines, node), "return");
+
+    if (unseen && !json_object_get(report, "return")) {
+        (void)json_object_set(report, "return", unseen);
+    }
+    (void)json_object_set(keeper->machines, node, report);
+}
+
+void
+mu_readings_clear_returns(struct mu_readings_keeper *keeper)
+{
+    const char *name;
+    json_t *report;
+
+    json_object_foreach(keeper->machines, name, report)
+    {
+        (void)json_object_del(report, "return");
+    }
+}
+
 void
 mu_readings_receive_reply(struct mu_readings_keeper *keeper, const char *node, const char *facts)
 {
@@ -206,7 +230,7 @@ mu_readings_receive_reply(struct mu_readings_keeper *keeper, const char *node, c
     const bool was_explained = json_object_get(keeper->report, "return") != NULL;
 
     if (report) {
-        (void)json_object_set(keeper->machines, node, report);
+        report_store(keeper, node, report);
     }
     if (loss) {
         mu_loss_watch_receive_loss(keeper->losses, loss);

@@ -45,6 +45,9 @@ void mu_readings_update_members(struct mu_readings_keeper *keeper);
 void mu_readings_receive_reply(struct mu_readings_keeper *keeper, const char *node,
                                const char *facts);
 
+/* Is called when the history has recorded why nodes were absent. */
+void mu_readings_clear_returns(struct mu_readings_keeper *keeper);
+
 /* Takes the result of a write to the state directory: 0 or a negative errno. */
 void mu_readings_record_write_result(struct mu_readings_keeper *keeper, int error);
 
