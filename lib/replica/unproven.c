@@ -318,6 +318,33 @@ was_fenced_for(const struct mu_state *state, uint32_t node_id, const struct mu_s
                           key_make(entry->op.resource, entry->agent));
 }
 
+static bool
+is_stopping_elsewhere(const struct mu_state *state, const struct mu_state_history *stop)
+{
+    const uint64_t key = key_make(stop->op.resource, stop->agent);
+
+    return MU_ANY(one, state->unproven.failed_stops, state->unproven.failed_stops_count,
+                  one->key == key && one->node_id != stop->node_id) ||
+           MU_ANY(one, state->pending_ops, state->pending_ops_count,
+                  one->task == MU_TASK_STOP && one->node_id != stop->node_id &&
+                      key_make(one->op.resource, one->agent) == key);
+}
+
+/* Returns whether 'stop' ends a resource that has been reported as running for its whole probation,
+ * and is therefore no longer new. Its script might still report "running" whatever happens, so this
+ * costs at most one node. */
+static bool
+follows_long_run(const struct mu_state *state, const struct mu_state_history *stop)
+{
+    const struct mu_state_history *last =
+        mu_evidence_find_last_op(state, stop->node_id, stop->op.resource);
+
+    return last && mu_text_equal(last->op.name, "monitor") && shows_running(last) &&
+           state->wall_ms - last->changed_ms >= PROBATION_MS &&
+           !mu_evidence_is_presumed(state, last) && !mu_evidence_has_former_agent(state, last) &&
+           !was_fenced_for(state, 0, stop) && !is_stopping_elsewhere(state, stop);
+}
+
 /* A block would end the service on the nodes where the agent works. A resource that is found twice
  * might just have been stopped there. */
 static bool
@@ -418,7 +445,8 @@ mu_unproven_on_result(struct mu_apply *apply, struct mu_state_history *entry)
     }
     proof_reconsider(apply, entry);
     agent = agent_find(state, resource, entry->agent);
-    if (!agent || !is_failed_stop(entry) || follows_good_start(state, entry)) {
+    if (!agent || !is_failed_stop(entry) || follows_good_start(state, entry) ||
+        follows_long_run(state, entry)) {
         return;
     }
     added.key = agent->key;
