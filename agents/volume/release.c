@@ -22,6 +22,7 @@
 
 #include "agents/volume/holder.h"
 #include "base/array.h"
+#include "base/scan.h"
 #include "sys/clock.h"
 #include "sys/file_io.h"
 #include "sys/spawn.h"
@@ -115,6 +116,14 @@ has_mount(const struct work *work, dev_t device, int process_fd)
     return MU_ANY(one, all.items, all.count, one->device == device);
 }
 
+static void
+unit_control(const char *verb, const char *unit)
+{
+    const char *const argv[] = {"systemctl", verb, "--", unit, NULL};
+
+    (void)!mu_spawn_run(&(struct mu_spawn){.argv = argv}, HELPER_MS);
+}
+
 /* systemd listens on behalf of socket units, and cannot be killed. A socket's file might have been
  * deleted, so its directory decides. */
 static void
@@ -132,13 +141,59 @@ socket_units_stop(const struct work *work)
         char *rest = NULL;
         char *path = strtok_r(line, " ", &rest);
         const char *unit = path && *path == '/' ? strtok_r(NULL, " ", &rest) : NULL;
-        const char *const stop[] = {"systemctl", "stop", "--", unit, NULL};
 
         if (unit && mu_text_equal_or_null(strrchr(unit, '.'), ".socket") &&
             mu_mounts_locate(AT_FDCWD, dirname(path)).device == work->release->device) {
             syslog(LOG_WARNING, "stopping unit %s, which keeps volume %s busy", unit,
                    work->release->root);
-            (void)!mu_spawn_run(&(struct mu_spawn){.argv = stop}, HELPER_MS);
+            unit_control("stop", unit);
+        }
+    }
+}
+
+static bool
+is_held_by_systemd(const struct work *work)
+{
+    const struct mu_holder_query query = {.device = work->release->device, .checks_sockets = true};
+    const int fd = openat(work->proc_fd, "1", O_RDONLY | O_CLOEXEC);
+    bool is_held = false;
+
+    if (fd >= 0) {
+        is_held = mu_holder_matches(&query, fd, 1);
+        (void)close(fd);
+    }
+    return is_held;
+}
+
+/* systemd keeps the descriptors that a service has stored until the service stops, which a restart
+ * does not count as. Before version 254, it does not tell which service has stored which file. */
+static void
+descriptor_stores_empty(const struct work *work)
+{
+    static const char *const list[] = {"systemctl", "show", "-pId,NFileDescriptorStore",
+                                       "*.service", NULL};
+    const struct mu_spawn_limits limits = {.timeout_ms = HELPER_MS, .size_max = OUTPUT_SIZE_MAX};
+    struct mu_text_buffer output;
+    const char *unit = NULL;
+    bool has_store = false;
+
+    mu_text_buffer_init(&output, work->arena);
+    if (!is_held_by_systemd(work) ||
+        mu_spawn_capture(&(struct mu_spawn){.argv = list}, &limits, &output) != 0) {
+        return;
+    }
+    for (const char *line; (line = strsep(&output.data, "\n"));) {
+        if (mu_scan_has_prefix(line, "Id=")) {
+            unit = line + strlen("Id=");
+        } else if (*line) {
+            has_store = !mu_text_equal(line, "NFileDescriptorStore=0");
+        } else if (unit && has_store && !mu_scan_has_prefix(unit, "systemd-") &&
+                   is_held_by_systemd(work)) {
+            syslog(LOG_WARNING,
+                   "restarting unit %s, whose stored descriptors might keep volume %s busy", unit,
+                   work->release->root);
+            unit_control("stop", unit);
+            unit_control("start", unit);
         }
     }
 }
@@ -353,6 +408,9 @@ mu_release_run(const struct mu_release *release)
         }
         if (work.stage->stops_sockets) {
             socket_units_stop(&work);
+        }
+        if (work.stage->is_last_resort) {
+            descriptor_stores_empty(&work);
         }
         processes_evict(&work, release->device);
         swaps_disable(release);
