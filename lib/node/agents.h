@@ -45,6 +45,7 @@ struct mu_core_exec {
     bool was_found_running;       /* By that probe. */
     bool is_inherited;            /* A former executor might have started it. */
     bool is_masked;               /* It has not been sent the resource's secrets. */
+    bool was_frozen;              /* Its storage has waited for a fencing during this stop. */
     char params_digest[MU_CORE_DIGEST_SIZE];
 };
 
@@ -115,6 +116,10 @@ void mu_overtime_allow_longer_timeout(const struct mu_core *core, const struct m
                                       struct mu_core_exec *exec, struct mu_exec_request *request);
 /* Extends the operations that run beyond their planned timeout. */
 void mu_overtime_extend_overdue_ops(struct mu_core *core, struct mu_agents *agents);
+/* Returns whether frozen storage explains the failure of a stop or demotion. It is then to be
+ * repeated, because the failure would have a healthy node fenced. */
+bool mu_overtime_is_excused(const struct mu_core *core, const struct mu_core_exec *exec,
+                            const struct mu_exec_result *result);
 /* Call this repeatedly while 'cause' delays the result of the operation 'op_id'. */
 void mu_overtime_extend_timeout(struct mu_core *core, struct mu_core_exec *cause, uint64_t op_id);
 

@@ -548,6 +548,9 @@ mu_execution_result(struct mu_core *core, const struct mu_exec_result *event)
         mu_recurring_handle_result(core, &core->execution.local, &exec, event);
     } else if (exec.op_id != 0 && exec.is_probe_for_stop) {
         probe_for_stop_result(core, &exec, event);
+    } else if (exec.op_id != 0 && mu_overtime_is_excused(core, &exec, event)) {
+        mu_overtime_extend_timeout(core, &exec, exec.op_id);
+        mu_execution_launch(core, exec.op_id);
     } else if (exec.op_id != 0) {
         const struct mu_exec_result result =
             exec.was_found_running ? mu_link_correct_stop_result(event) : *event;

@@ -4,9 +4,15 @@
 
 #include <string.h>
 
+#include "base/array.h"
+#include "base/value.h"
 #include "model/advice.h"
+#include "model/names.h"
+#include "model/replication_mark.h"
 #include "node/core_private.h"
 #include "replica/runner.h"
+#include "sched/linbit.h"
+#include "sched/ties.h"
 
 static const int64_t PERIOD_MS_MIN = 500;
 
@@ -44,6 +50,67 @@ mu_overtime_allow_longer_timeout(const struct mu_core *core, const struct mu_age
     }
 }
 
+static bool
+awaits_peer_fencing(const struct mu_state *state)
+{
+    return state->config && state->config->options.fencing_enabled &&
+           (state->is_quorate || state->config->options.quorum_policy == MU_QUORUM_IGNORE) &&
+           MU_ANY(node, state->nodes, state->nodes_count,
+                  !node->is_remote && node->state == MU_NODE_STATE_UNCLEAN &&
+                      !mu_state_find_member(state, node->id));
+}
+
+static bool
+may_freeze(struct mu_core *core, uint32_t resource)
+{
+    const struct mu_config *config = core->state.config;
+    const char *value =
+        mu_state_get_attribute(mu_state_find_node(&core->state, core->node_id),
+                               mu_text_make(&core->scratch, MU_REPLICATION_MARK_FREEZES "%s",
+                                            config->resources[resource].id));
+
+    return mu_value_bool(value, false) || mu_linbit_may_freeze(config, resource);
+}
+
+/* The scheduler defers such stops (sched/fence.c), but one can already be running. */
+static bool
+is_frozen_stop(struct mu_core *core, const struct mu_core_exec *exec)
+{
+    const struct mu_config *config = core->state.config;
+    const uint32_t *ties;
+    uint32_t own;
+
+    if (core->phase != MU_CORE_ACTIVE || !mu_names_is_among(exec->op.name, "stop demote") ||
+        !awaits_peer_fencing(&core->state)) {
+        return false;
+    }
+    own = mu_state_find_primitive(config, exec->op.resource);
+    ties = mu_ties_find(&core->scratch, config);
+    for (uint32_t i = 0; own != MU_CONFIG_NONE && i < config->resources_count; i++) {
+        if (ties[i] == ties[own] && may_freeze(core, i)) {
+            return !mu_ties_have_ticket(config, ties, own);
+        }
+    }
+    return false;
+}
+
+/* A stop that fails early has not been waiting for its storage. */
+static bool
+is_slow(const struct mu_core *core, const struct mu_core_exec *exec)
+{
+    return core->now.ms - exec->began.ms >= exec->timeout_ms / 2;
+}
+
+bool
+mu_overtime_is_excused(const struct mu_core *core, const struct mu_core_exec *exec,
+                       const struct mu_exec_result *result)
+{
+    return exec->was_frozen && is_slow(core, exec) &&
+           mu_state_level(&core->state) >= MU_FEATURE_EXTEND &&
+           (result->end == MU_OP_END_TIMEOUT ||
+            (result->end == MU_OP_END_EXITED && result->rc != MU_RC_OK));
+}
+
 void
 mu_overtime_extend_overdue_ops(struct mu_core *core, struct mu_agents *agents)
 {
@@ -51,8 +118,13 @@ mu_overtime_extend_overdue_ops(struct mu_core *core, struct mu_agents *agents)
         struct mu_core_exec *exec = &agents->execs.items[i];
         int64_t elapsed_ms = core->now.ms - exec->began.ms;
 
-        if (exec->exec_id != 0 && exec->op_id != 0 && exec->kind == MU_CORE_EXEC_FLIGHT &&
-            elapsed_ms > exec->timeout_ms && elapsed_ms < exec->limit_ms) {
+        if (exec->exec_id == 0 || exec->op_id == 0 || exec->kind != MU_CORE_EXEC_FLIGHT) {
+            continue;
+        }
+        if (!agents->link && !exec->was_frozen && elapsed_ms >= PERIOD_MS_MIN) {
+            exec->was_frozen = is_frozen_stop(core, exec);
+        }
+        if (elapsed_ms > exec->timeout_ms && elapsed_ms < exec->limit_ms) {
             mu_overtime_extend_timeout(core, exec, exec->op_id);
         }
     }

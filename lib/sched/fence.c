@@ -286,9 +286,7 @@ tied_stops_defer(struct mu_sched *sched, const struct mu_sched_resource *primary
     const uint32_t tie = ties[primary->config];
 
     /* The site that gets a ticket does not wait for this fencing. */
-    if (MU_ANY(one, sched->resources.items, sched->resources.count,
-               (*one)->tickets.count > 0 && (*one)->config != MU_STATE_NONE &&
-                   ties[(*one)->config] == tie)) {
+    if (mu_ties_have_ticket(sched->config, ties, primary->config)) {
         return;
     }
     for (size_t i = 0; i < sched->actions.count; i++) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/ties.h"
 
+#include "base/array.h"
+
 static uint32_t
 component_find(uint32_t *ties, uint32_t resource)
 {
@@ -55,4 +57,25 @@ mu_ties_find(struct mu_arena *arena, const struct mu_config *config)
         ties[i] = component_find(ties, i);
     }
     return ties;
+}
+
+static bool
+set_has_tie(const struct mu_config_set *set, const uint32_t *ties, uint32_t tie)
+{
+    return MU_ANY(one, set->resources, set->resources_count,
+                  *one != MU_CONFIG_NONE && ties[*one] == tie);
+}
+
+bool
+mu_ties_have_ticket(const struct mu_config *config, const uint32_t *ties, uint32_t resource)
+{
+    for (uint32_t i = 0; i < config->tickets_count; i++) {
+        const struct mu_config_ticket *one = &config->tickets[i];
+
+        if ((one->resource != MU_CONFIG_NONE && ties[one->resource] == ties[resource]) ||
+            MU_ANY(set, one->sets, one->sets_count, set_has_tie(set, ties, ties[resource]))) {
+            return true;
+        }
+    }
+    return false;
 }

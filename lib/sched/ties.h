@@ -12,4 +12,7 @@
 /* Returns on 'arena' a resource index for each resource, which is the same for tied ones. */
 uint32_t *mu_ties_find(struct mu_arena *arena, const struct mu_config *config);
 
+/* Returns whether a resource that is tied to 'resource' depends on a ticket. */
+bool mu_ties_have_ticket(const struct mu_config *config, const uint32_t *ties, uint32_t resource);
+
 #endif /* MU_SCHED_TIES_H */

@@ -470,7 +470,7 @@ is_submitted_by(const json_t *revision, const char *user)
            !mu_field_text_equals(revision, "program", MU_DRAIN_DIRECTOR_PROGRAM);
 }
 
-/* Several people can share an account, so a change on another node might not be the caller's. */
+/* Several users can share an account, so a change on another node might not be the caller's. */
 static int
 other_node_warn(struct mu_tool *tool, const char *newest)
 {
