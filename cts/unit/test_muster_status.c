@@ -269,6 +269,8 @@ START_TEST(a_healthy_cluster_that_tolerates_nothing_is_at_risk)
     json_t *cluster = json_object_get(status, "cluster");
 
     ck_assert_ptr_null(strstr(heading_of(status), "at risk"));
+    json_object_set_new(cluster, "verdict", json_null());
+    ck_assert_ptr_nonnull(strstr(heading_of(status), "failure tolerance unknown"));
     json_object_set_new(cluster, "tolerates", json_integer(0));
     json_object_set_new(cluster, "verdict", json_string("web is not recovered"));
     ck_assert_ptr_nonnull(strstr(heading_of(status), "healthy but at risk"));

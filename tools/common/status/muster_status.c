@@ -210,6 +210,9 @@ write_header(const struct page *page)
     }
     if (mu_muster_status_verdict(page->status)) {
         add_piece(page, &column, mu_muster_status_verdict(page->status));
+    } else if (json_is_null(json_object_get(cluster, "verdict")) &&
+               mu_field_text_equals(page->status, "health", "healthy")) {
+        add_piece(page, &column, "failure tolerance unknown");
     }
     if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
         add_piece(page, &column, "fencing disabled");
