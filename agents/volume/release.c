@@ -116,10 +116,11 @@ has_mount(const struct work *work, dev_t device, int process_fd)
     return MU_ANY(one, all.items, all.count, one->device == device);
 }
 
+/* Only the verb "clean" reads the option. */
 static void
 unit_control(const char *verb, const char *unit)
 {
-    const char *const argv[] = {"systemctl", verb, "--", unit, NULL};
+    const char *const argv[] = {"systemctl", "--what=fdstore", verb, "--", unit, NULL};
 
     (void)!mu_spawn_run(&(struct mu_spawn){.argv = argv}, HELPER_MS);
 }
@@ -165,6 +166,13 @@ is_held_by_systemd(const struct work *work)
     return is_held;
 }
 
+/* These store the log streams, the sessions and the watchdog, and never a file of a service. */
+static bool
+is_essential(const char *unit)
+{
+    return mu_scan_has_prefix(unit, "systemd-") || mu_scan_has_prefix(unit, "muster");
+}
+
 /* systemd keeps the descriptors that a service has stored until the service stops, which a restart
  * does not count as. Before version 254, it does not tell which service has stored which file. */
 static void
@@ -187,12 +195,12 @@ descriptor_stores_empty(const struct work *work)
             unit = line + strlen("Id=");
         } else if (*line) {
             has_store = !mu_text_equal(line, "NFileDescriptorStore=0");
-        } else if (unit && has_store && !mu_scan_has_prefix(unit, "systemd-") &&
-                   is_held_by_systemd(work)) {
+        } else if (unit && has_store && !is_essential(unit) && is_held_by_systemd(work)) {
             syslog(LOG_WARNING,
                    "restarting unit %s, whose stored descriptors might keep volume %s busy", unit,
                    work->release->root);
             unit_control("stop", unit);
+            unit_control("clean", unit); /* For FileDescriptorStorePreserve=yes. */
             unit_control("start", unit);
         }
     }

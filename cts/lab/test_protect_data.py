@@ -23,10 +23,10 @@ PROTECT = f"{SHOP} {DATA} --disk /dev/shared"
 UNPROTECT = "muster unprotect shop --yes"
 AS_HELPER = "setpriv --reuid helper --regid helper --init-groups"
 # Only systemd keeps the file open.
-STORER = """import os, signal, socket
+STORER = """import os, signal, socket, sys
 link = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
 link.connect(os.environ["NOTIFY_SOCKET"])
-with open("/srv/db/same") as file: socket.send_fds(link, [b"FDSTORE=1"], [file.fileno()])
+with open(sys.argv[1]) as file: socket.send_fds(link, [b"FDSTORE=1"], [file.fileno()])
 link.send(b"READY=1")
 signal.pause()"""
 KILL_JOB = "systemctl kill -s KILL muster-data"
@@ -253,9 +253,11 @@ class Data(unittest.TestCase):
         self.two.run("muster --wait resource maintenance shop on && echo new >/srv/db/upgrade && systemctl start shop"
                      " && ! systemctl is-active shop && muster --wait resource maintenance shop off")
         self.one.run("systemd-run -u stray --socket-property=ListenStream=/run/muster-volumes/shop-data/socket true")
-        self.one.run(f"systemd-run -u storer -p Type=notify -p FileDescriptorStoreMax=1 python3 -c '{STORER}'")
+        for unit, path in ("muster-storer", "/dev/null"), ("storer", "/srv/db/same"):
+            self.one.run(f"systemd-run -u {unit} -pType=notify -pFileDescriptorStoreMax=1 python3 -c '{STORER}' {path}")
         self.two.run("muster --wait resource move shop node2")
-        self.one.run("! systemctl is-active stray.socket && ! systemctl is-active storer")
+        self.one.run("! systemctl is-active stray.socket && ! systemctl is-active storer"
+                     " && systemctl is-active muster-storer")
         self.assert_serves(self.two, True, self.one)
         self.assertNotIn("/dev/loop", self.one.run("grep 'srv\\|muster-[dv]' /proc/mounts", check=False))
         self.kill_at("copy-out", UNPROTECT, self.two)
