@@ -85,8 +85,11 @@ is_frozen_stop(struct mu_core *core, const struct mu_core_exec *exec)
         return false;
     }
     own = mu_state_find_primitive(config, exec->op.resource);
+    if (own == MU_CONFIG_NONE) {
+        return true; /* Nothing tells on which storage a removed resource runs. */
+    }
     ties = mu_ties_find(&core->scratch, config);
-    for (uint32_t i = 0; own != MU_CONFIG_NONE && i < config->resources_count; i++) {
+    for (uint32_t i = 0; i < config->resources_count; i++) {
         if (ties[i] == ties[own] && may_freeze(core, i)) {
             return !mu_ties_have_ticket(config, ties, own);
         }
