@@ -108,12 +108,6 @@ rm -rf initrd* rescue* emergency* graphical* runlevel* remote-* *setup*.target *
     systemd-fsck* systemd-pcr* systemd-re[mp]* systemd-sys[eu]* systemd-update* time-* syslog.socket *-audit.socket \\
     corosync-q* dbus-org* default.target
 """
-BUSY_DIRECTORIES = ["etc", "usr/lib/systemd", "usr/lib/drbd", "usr/lib/ocf", "usr/lib/tmpfiles.d", "usr/libexec/muster",
-                    "usr/share/dbus-1", "usr/lib/locale/C.utf8"]
-BUSY_PROGRAMS = """/usr/lib/systemd/systemd /usr/local/lib/busybox /usr/lib/*/kronosnet/crypto_nss.so awk basename bash
-    blkid cat corosync cut date dbus-daemon dirname drbdadm drbdmeta drbdsetup env expr findmnt grep id ip ln logger
-    mkdir modprobe mount muster muster-guard musterd perl readlink rm rsync sed sh sleep systemctl systemd-run
-    systemd-tmpfiles tr umount uname"""
 CUTS = {"all": "drop", "mirror": "tcp dport 7788-7799 drop; tcp sport 7788-7799 drop", "none": ""}
 
 
@@ -300,7 +294,8 @@ def serve_fencing(pair: Pair) -> Iterator[None]:
 
         def handle(self) -> None:
             action, name = self.rfile.readline().decode().split()
-            self.wfile.write(b"%d\n" % pair.fence(action, pair.nodes[NAMES.index(name)]))
+            node = pair.nodes[name != NAMES[0]]  # A test can rename the second node.
+            self.wfile.write(b"%d\n" % pair.fence(action, node))
 
     with socketserver.ThreadingTCPServer((HOST, FENCE_PORT), Handler) as server:
         server.daemon_threads = True
@@ -345,7 +340,7 @@ def start_pair(logs: Path, packages: Sequence[str] = (), disk_mb: int = 512, tra
                           corosync_conf(NAMES, f"token: {token_ms}\n{TOTEM}{transport}") + LOGGING)
         shutil.copy(HERE / "fence_pair", image.files.path("usr/sbin"))
         shutil.copy(image.unpacked / "bin/busybox", image.files.path("usr/local/lib"))
-        image.copy_to_disk(BUSY_DIRECTORIES, BUSY_PROGRAMS)
+        image.copy_to_disk()
         ip("link", "set", BRIDGE, "address", "52:54:00:00:00:fe")
         ip("link", "set", "lo", "up")
         ip("address", "add", f"{HOST}/24", "dev", BRIDGE)

@@ -58,6 +58,12 @@ DEBIAN_FRONTEND=noninteractive apt-get -qq -y -o Dpkg::Use-Pty=0 -o Dpkg::Option
 rm -rf /usr/sbin/policy-rc.d /etc/apt/sources.list* /var/lib/apt/lists/*
 echo 'APT::Get::Assume-Yes "1";' >/etc/apt/apt.conf.d/99test
 """
+BUSY_DIRECTORIES = ["etc", "usr/lib/systemd", "usr/lib/drbd", "usr/lib/ocf", "usr/lib/tmpfiles.d", "usr/libexec/muster",
+                    "usr/share/dbus-1", "usr/lib/locale/C.utf8"]
+BUSY_PROGRAMS = """/usr/lib/systemd/systemd /usr/local/lib/busybox /usr/lib/*/kronosnet/crypto_nss.so awk basename bash
+    blkid cat corosync cut date dbus-daemon dirname drbdadm drbdmeta drbdsetup env expr findmnt grep id ip ln logger
+    mkdir modprobe mount muster muster-guard musterd perl readlink rm rsync sed sh sleep systemctl systemd-run
+    systemd-tmpfiles tr umount uname"""
 # Writes an archive of the directories $1, and of the programs $2 with their libraries and symbolic links.
 PACK = """PATH=/usr/sbin:/usr/bin
 programs=$(which $2)
@@ -146,13 +152,13 @@ class Image:
         self.local = directory / "local"  # The initial contents of each guest's root disk.
         self.local.mkdir()
 
-    def copy_to_disk(self, directories: Sequence[str], programs: str) -> None:
+    def copy_to_disk(self) -> None:
         """Each use of a shared file waits for the host, so put the busiest ones on the guests' own disks."""
         upper = self.local / "upper"
         upper.mkdir()
         run_on_host("sh", "-c", 'chroot "$1" sh -c "$3" sh "$4" "$5" | tar -xC "$2"', "sh", self.files.root, upper,
-                    PACK, " ".join(directories), programs)
-        for name in directories:
+                    PACK, " ".join(BUSY_DIRECTORIES), BUSY_PROGRAMS)
+        for name in BUSY_DIRECTORIES:
             os.setxattr(upper / name, "trusted.overlay.opaque", b"y")
 
     def install(self, packages: Sequence[str]) -> None:

@@ -53,6 +53,7 @@ class Guides(guide.Runner):
         image = stack.enter_context(prepare())
         self.install(image)
         image.finish(list(names), "multi-user.target")
+        image.copy_to_disk()
         self.guests = dict(zip(names, stack.enter_context(boot(image, len(names)))))
         self.controllers = {}
         for name in self.nodes:
