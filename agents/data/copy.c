@@ -30,17 +30,21 @@ enum {
 
 static const char list_path[] = MU_DATA_RUN_DIRECTORY "/versions";
 
+typedef MU_VEC(uint64_t) version_list;
+
 struct copy {
     struct mu_data_task *task;
     bool is_final;
     int64_t start_ms;       /* A file that has changed since then is not listed. */
     const uint64_t *copied; /* The sorted list of the previous pass. */
     size_t copied_count;
-    MU_VEC(uint64_t) versions; /* The list of this pass. */
-    uint64_t sum;              /* Of the versions of all entries. */
-    bool has_times;            /* A write through mmap(2) updates the change time. */
-    int64_t bytes;             /* What the copy has so far. */
-    struct mu_instant report;  /* When the progress is due. */
+    version_list versions;    /* The list of this pass. */
+    version_list missing;     /* The versions that rsync has yet to copy. */
+    bool is_partial;          /* rsync could not read some file. */
+    uint64_t sum;             /* Of the versions of all entries. */
+    bool has_times;           /* A write through mmap(2) updates the change time. */
+    int64_t bytes;            /* What the copy has so far. */
+    struct mu_instant report; /* When the progress is due. */
 };
 
 static void
@@ -63,6 +67,12 @@ version_make(const FTSENT *entry)
 
     return mu_digest_keyed(mu_digest_of(facts, sizeof(facts)), entry->fts_path, entry->fts_pathlen)
         .low;
+}
+
+static void
+version_add(const struct copy *copy, version_list *list, uint64_t version)
+{
+    *mu_vec_add(copy->task->arena, list) = version;
 }
 
 static int
@@ -120,9 +130,11 @@ blocks_update(int from, int to, off_t size)
     return 0;
 }
 
-/* 'directory_fd' is the copy of the file's directory, or -1. What is missing is left to rsync. */
+/* 'directory_fd' is the copy of the file's directory, or -1. What is missing is left to rsync, and
+ * sets '*ret_is_missing'. */
 static bool
-contents_update(struct copy *copy, const FTSENT *entry, int from, int directory_fd)
+contents_update(struct copy *copy, const FTSENT *entry, int from, int directory_fd,
+                bool *ret_is_missing)
 {
     const uint64_t version = version_make(entry);
     const off_t size = entry->fts_statp->st_size;
@@ -132,6 +144,7 @@ contents_update(struct copy *copy, const FTSENT *entry, int from, int directory_
 
     if (directory_fd < 0 || fstatat(directory_fd, entry->fts_name, &old, AT_SYMLINK_NOFOLLOW) < 0 ||
         !S_ISREG(old.st_mode)) {
+        *ret_is_missing = true;
         return true;
     }
     copy->bytes += entry->fts_statp->st_blocks * SECTOR_BYTES;
@@ -141,6 +154,7 @@ contents_update(struct copy *copy, const FTSENT *entry, int from, int directory_
     }
     /* The other names of the copy might belong to another file by now. */
     if (old.st_nlink > 1) {
+        *ret_is_missing = true;
         return mu_data_check(copy->task, unlinkat(directory_fd, entry->fts_name, 0), "copy",
                              entry->fts_path);
     }
@@ -159,6 +173,7 @@ file_visit(struct copy *copy, const FTSENT *entry, int directory_fd)
 {
     const struct timespec changed = entry->fts_statp->st_ctim;
     const int fd = open(entry->fts_accpath, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    bool is_missing = false;
     bool is_done;
 
     if (fd < 0) {
@@ -171,12 +186,12 @@ file_visit(struct copy *copy, const FTSENT *entry, int directory_fd)
             "a process outside the service has \"%s\" open for writing; find it with \"fuser -v\", and stop it or specify its unit too",
             entry->fts_path);
     } else {
-        is_done = contents_update(copy, entry, fd, directory_fd);
+        is_done = contents_update(copy, entry, fd, directory_fd, &is_missing);
     }
     (void)close(fd);
     if (copy->has_times &&
         (int64_t)changed.tv_sec * 1000 + changed.tv_nsec / 1000000 < copy->start_ms) {
-        *mu_vec_add(copy->task->arena, &copy->versions) = version_make(entry);
+        version_add(copy, is_missing ? &copy->missing : &copy->versions, version_make(entry));
     }
     progress_write(copy, 0);
     return is_done;
@@ -320,9 +335,9 @@ rsync_run(struct copy *copy, const char *const *argv, const char *root)
         (void)close(errors_fd);
     }
     /* A running service deletes and truncates files. A file that rsync could not read has zeros in
-     * its copy, so nothing of this pass can be trusted then. */
+     * its copy, so nothing that rsync has copied in this pass can be trusted then. */
     if (!copy->is_final && status == RSYNC_PARTIAL) {
-        copy->versions.count = 0;
+        copy->is_partial = true;
         return true;
     }
     return status == 0 || (!copy->is_final && status == RSYNC_VANISHED) ||
@@ -373,6 +388,9 @@ sum_verify(struct copy *copy)
 static bool
 list_write(struct copy *copy)
 {
+    for (size_t i = 0; !copy->is_partial && i < copy->missing.count; i++) {
+        version_add(copy, &copy->versions, copy->missing.items[i]);
+    }
     MU_SORT(copy->versions.items, copy->versions.count, versions_compare);
     errno = -mu_atomic_file_replace(
         &(struct mu_atomic_file){.directory_fd = AT_FDCWD, .name = list_path, .mode = 0600},
