@@ -231,6 +231,7 @@ class Data(unittest.TestCase):
         count = "awk '/^rchar/ { print $2 }' /proc/$(systemctl show --value -p MainPID muster-data)/io"
         self.hook("unit-stop", f"sh /opt/change; {count} >/run/read")
         self.hook("unit-start", f"{count} >>/run/read")
+        self.hook("rsync", "echo 'exit 23' >/run/hook-rsync")  # A file shrinks during the second pass.
         for step in "require", "unclaim":
             self.kill_at(step, f"{AS_HELPER} {PROTECT}")
         self.two.run("rm -f /etc/systemd/system/shop.service.d/*")
@@ -290,6 +291,13 @@ class Data(unittest.TestCase):
         self.assertRegex(self.one.run("muster configure show test-good-data"), 'source="?filer:/share')
         self.one.run("muster unprotect test-good --yes --wait; grep filer /proc/mounts")
         self.assertEqual(self.one.run(process), pid)
+
+    def test_7_a_change_during_the_copy_is_no_conflict(self):
+        revision = json.loads(self.two.run("wipefs -q --all /dev/shared; muster api revisions"))["current"]
+        self.hook("rsync", "muster configure property cluster-delay=61s", self.two)
+        self.two.run(f"{PROTECT} --wait --if-revision {revision} && muster configure show | grep cluster-delay=61s")
+        self.assert_serves(self.two, True)
+        self.assertIn("blk-availability.service", self.two.run("systemctl show -p After musterd"))
 
 
 if __name__ == "__main__":

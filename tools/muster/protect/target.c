@@ -166,6 +166,8 @@ mu_protect_take_targets(struct mu_cib_edit *edit, void *context)
         return code;
     }
     code = mu_precondition_check_current(tool);
+    /* The nodes change before the commit, so a later conflict would leave the service unmanaged. */
+    mu_precondition_clear(tool);
     code = code ? code : takeover_run_interruptible(protect);
     return code ? code : stage_run(protect, MU_PROTECT_REPORT);
 }
