@@ -650,6 +650,9 @@ setup_run(struct step *step)
     }
     if (status == -ENOENT) {
         step_fail(step, NULL, "%s not found; install the package muster-%s", argv[0], agent);
+    } else if (status == -ETIMEDOUT) {
+        step_fail(step, NULL, "%s timed out after %lld s; check the disks, or raise --timeout",
+                  argv[0], (long long)(limits.timeout_ms / 1000));
     } else if (status != 0 ||
                json_object_update_new(step->reply, json_loads(output.data, 0, NULL)) < 0) {
         step_fail(step, NULL, "%s failed: %s", argv[0],

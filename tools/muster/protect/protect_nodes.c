@@ -197,8 +197,10 @@ mu_protect_collect_step(struct mu_protect *protect, const char *step, mu_protect
     json_t *task = task_make(protect, step, NULL);
 
     if (mu_text_equal(step, "setup")) {
+        const int64_t given_ms = mu_tool_timeout_ms(protect->tool, 0);
+
         mu_field_set(task, "setup", json_incref(protect->setup));
-        mu_field_set(task, "timeout_ms", json_integer(SETUP_MS));
+        mu_field_set(task, "timeout_ms", json_integer(given_ms > SETUP_MS ? given_ms : SETUP_MS));
     }
     return task_run(protect, task, (struct scope){.filter = filter}, replies);
 }
