@@ -116,11 +116,10 @@ has_mount(const struct work *work, dev_t device, int process_fd)
     return MU_ANY(one, all.items, all.count, one->device == device);
 }
 
-/* Only the verb "clean" reads the option. */
 static void
-unit_control(const char *verb, const char *unit)
+unit_control(const char *verb, const char *option, const char *unit)
 {
-    const char *const argv[] = {"systemctl", "--what=fdstore", verb, "--", unit, NULL};
+    const char *const argv[] = {"systemctl", verb, option, "--", unit, NULL};
 
     (void)!mu_spawn_run(&(struct mu_spawn){.argv = argv}, HELPER_MS);
 }
@@ -147,7 +146,7 @@ socket_units_stop(const struct work *work)
             mu_mounts_locate(AT_FDCWD, dirname(path)).device == work->release->device) {
             syslog(LOG_WARNING, "stopping unit %s, which keeps volume %s busy", unit,
                    work->release->root);
-            unit_control("stop", unit);
+            unit_control("stop", "--quiet", unit);
         }
     }
 }
@@ -199,9 +198,10 @@ descriptor_stores_empty(const struct work *work)
             syslog(LOG_WARNING,
                    "restarting unit %s, whose stored descriptors might keep volume %s busy", unit,
                    work->release->root);
-            unit_control("stop", unit);
-            unit_control("clean", unit); /* For FileDescriptorStorePreserve=yes. */
-            unit_control("start", unit);
+            unit_control("stop", "--job-mode=ignore-dependencies", unit);
+            unit_control("clean", "--what=fdstore",
+                         unit); /* For FileDescriptorStorePreserve=yes. */
+            unit_control("start", "--no-block", unit);
         }
     }
 }
