@@ -82,6 +82,12 @@ VALUES = ("name", "ip", "nic", "gateway", "check_text", "read_ip", "mode", "with
 FLAGS = ("stateless", "force")
 
 
+def is_protected(module: MusterModule, name: str) -> bool:
+    """An interrupted command can have moved the data without creating the resource."""
+    return (any(one["id"] == name for one in module.require(module.read_status())["resources"])
+            or module.ask(["unprotect", "--dry-run", name]).status == 0)
+
+
 def main() -> None:
     module = MusterModule(
         {"state": {"choices": ["present", "absent"], "default": "present"}, "check": {"no_log": True},
@@ -95,7 +101,7 @@ def main() -> None:
         arguments = ["protect", "--yes", *units, *module.format_options("nodes", *VALUES, *FLAGS)]
         arguments += [f"--data={directory}" for directory in module.params["data"] or []]
         module.change_cluster(arguments + ([] if check is None else [f"--check={check}"]), is_private=True)
-    elif any(one["id"] == name for one in module.require(module.read_status())["resources"]):
+    elif is_protected(module, name):
         module.change_cluster(["unprotect", "--yes", name, *module.format_options("force")])
     else:
         module.exit_json(changed=False)
