@@ -95,6 +95,12 @@ class Scenarios:
         for node in self.pair.nodes:
             node.run("! grep cs: /proc/drbd && wipefs --all /dev/vdc")
 
+    def module(self) -> None:
+        self.two.run("echo 'install drbd /bin/false' >/etc/modprobe.d/missing.conf")
+        refuse(self.one, PROTECT, '"node2".*a kernel that has the module drbd')
+        self.two.run("rm /etc/modprobe.d/missing.conf")
+        assert not self.one.run("wipefs /dev/vdc")
+
     def port(self) -> None:
         self.pair.cut("mirror")
         refuse(self.one, PROTECT, "cannot connect to TCP port 7788 .* timed out.*firewall")
@@ -202,7 +208,7 @@ class Scenarios:
         self.setup()
 
 
-ORDER = ("port", "undo", "kill", "setup", "secret", "disk", "split", "node", "rename", "grow", "unprotect")
+ORDER = ("module", "port", "undo", "kill", "setup", "secret", "disk", "split", "node", "rename", "grow", "unprotect")
 
 
 def main() -> int:
