@@ -31,20 +31,26 @@ const commandOf = ({units, ...options}) => ["muster", "protect", ...units,
   ...Object.entries(options).flatMap(([name, value]) =>
     value === true ? `--${name}` : [value || []].flat().flatMap(one => [`--${name}`, one]))].map(quote).join(" ");
 
-const drawCommand = fields => fields.data && el("div", null,
+const drawLimit = command => el("div", null,
   el("p", null, "The console must run on one of the service's nodes, and waits ten minutes. " +
     "For a longer copy, or to complete one, run this command there:"),
-  el("pre", {id: "protect-command", tabindex: 0}, commandOf(fields)));
+  el("pre", {id: "protect-command", tabindex: 0}, command));
+
+const drawCommand = fields => fields.data && drawLimit(commandOf(fields));
 
 const describe = answer => answer?.steps?.length > 0 && el("section", {class: "change-section"},
   el("h3", null, "On the nodes"), el("ol", {class: "change-steps"}, answer.steps.map(step => el("li", null, step.text))));
+
+const describeUndo = (id, answer) => el("div", null, describe(answer),
+  answer?.steps?.some(one => one.step === "copy-data") && drawLimit(`muster unprotect ${quote(id)}`));
 
 /* Only for a group or clone that has the members of a protected service. */
 export const unprotectButton = ({id, tagName, children}) =>
   may("new-resource") && [...children].some(one => tagName === "group" ? [`${id}-ip`, `${id}-service`].includes(one.id)
     : one.id === `${id}-db` && one.getAttribute("type") === "postgresql") &&
   button("Unprotect", async () => goAfter(
-    await propose(`Unprotect ${id}`, {do: "unprotect", name: id}, {message: `unprotect ${id}`, describe}), "resources"));
+    await propose(`Unprotect ${id}`, {do: "unprotect", name: id},
+      {message: `unprotect ${id}`, describe: answer => describeUndo(id, answer)}), "resources"));
 
 export default function open() {
   const form = new Form();
