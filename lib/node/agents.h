@@ -118,7 +118,7 @@ void mu_overtime_allow_longer_timeout(const struct mu_core *core, const struct m
 void mu_overtime_extend_overdue_ops(struct mu_core *core, struct mu_agents *agents);
 /* Returns whether frozen storage explains the failure of a stop or demotion. It is then to be
  * repeated, because the failure would have a healthy node fenced. */
-bool mu_overtime_is_excused(const struct mu_core *core, const struct mu_core_exec *exec,
+bool mu_overtime_is_excused(struct mu_core *core, const struct mu_core_exec *exec,
                             const struct mu_exec_result *result);
 /* Call this repeatedly while 'cause' delays the result of the operation 'op_id'. */
 void mu_overtime_extend_timeout(struct mu_core *core, struct mu_core_exec *cause, uint64_t op_id);

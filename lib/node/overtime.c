@@ -53,7 +53,7 @@ mu_overtime_allow_longer_timeout(const struct mu_core *core, const struct mu_age
 static bool
 awaits_peer_fencing(const struct mu_state *state)
 {
-    return state->config && state->config->options.fencing_enabled &&
+    return state->config &&
            (state->is_quorate || state->config->options.quorum_policy == MU_QUORUM_IGNORE) &&
            MU_ANY(node, state->nodes, state->nodes_count,
                   !node->is_remote && node->state == MU_NODE_STATE_UNCLEAN &&
@@ -72,16 +72,22 @@ may_freeze(struct mu_core *core, uint32_t resource)
     return mu_value_bool(value, false) || mu_linbit_may_freeze(config, resource);
 }
 
-/* The scheduler defers such stops (sched/fence.c), but one can already be running. */
 static bool
-is_frozen_stop(struct mu_core *core, const struct mu_core_exec *exec)
+is_stop(const struct mu_core_exec *exec)
+{
+    return mu_names_is_among(exec->op.name, "stop demote");
+}
+
+/* The scheduler defers a stop on frozen storage (sched/fence.c), but one can already be running. */
+static bool
+can_stop_freeze(struct mu_core *core, const struct mu_core_exec *exec)
 {
     const struct mu_config *config = core->state.config;
     const uint32_t *ties;
     uint32_t own;
 
-    if (core->phase != MU_CORE_ACTIVE || !mu_names_is_among(exec->op.name, "stop demote") ||
-        !awaits_peer_fencing(&core->state)) {
+    if (!config || !config->options.fencing_enabled ||
+        !mu_state_find_node(&core->state, core->node_id)) {
         return false;
     }
     own = mu_state_find_primitive(config, exec->op.resource);
@@ -105,13 +111,18 @@ is_slow(const struct mu_core *core, const struct mu_core_exec *exec)
 }
 
 bool
-mu_overtime_is_excused(const struct mu_core *core, const struct mu_core_exec *exec,
+mu_overtime_is_excused(struct mu_core *core, const struct mu_core_exec *exec,
                        const struct mu_exec_result *result)
 {
-    return exec->was_frozen && is_slow(core, exec) &&
+    /* The storage freezes at once, while Corosync delivers nothing until it has detected the loss.
+     */
+    const bool is_silent = core->phase != MU_CORE_ACTIVE || mu_core_is_deaf(core, core->now);
+    const bool has_failed = result->end == MU_OP_END_TIMEOUT ||
+                            (result->end == MU_OP_END_EXITED && result->rc != MU_RC_OK);
+
+    return has_failed && is_stop(exec) && is_slow(core, exec) &&
            mu_state_level(&core->state) >= MU_FEATURE_EXTEND &&
-           (result->end == MU_OP_END_TIMEOUT ||
-            (result->end == MU_OP_END_EXITED && result->rc != MU_RC_OK));
+           (exec->was_frozen || (is_silent && can_stop_freeze(core, exec)));
 }
 
 void
@@ -124,10 +135,11 @@ mu_overtime_extend_overdue_ops(struct mu_core *core, struct mu_agents *agents)
         if (exec->exec_id == 0 || exec->op_id == 0 || exec->kind != MU_CORE_EXEC_FLIGHT) {
             continue;
         }
-        if (!agents->link && !exec->was_frozen && elapsed_ms >= PERIOD_MS_MIN) {
-            exec->was_frozen = is_frozen_stop(core, exec);
+        if (!agents->link && !exec->was_frozen && elapsed_ms >= PERIOD_MS_MIN && is_stop(exec)) {
+            exec->was_frozen = awaits_peer_fencing(&core->state) && can_stop_freeze(core, exec);
         }
-        if (elapsed_ms > exec->timeout_ms && elapsed_ms < exec->limit_ms) {
+        /* The extension for a repeated stop can have been lost with the membership. */
+        if (elapsed_ms > exec->timeout_ms ? elapsed_ms < exec->limit_ms : exec->was_frozen) {
             mu_overtime_extend_timeout(core, exec, exec->op_id);
         }
     }
