@@ -157,7 +157,7 @@ class Round:
 
     def fail_disk(self, node: Node) -> None:
         node.set_disk_failed(True)
-        self.wait_drbd(node, "ds:Diskless")
+        self.wait_drbd(node, "ds:Diskless|cs:Unconfigured")  # The agent disconnects a diskless secondary.
         self.expect_service(self.other(node))
 
     def replace_disk(self, node: Node) -> None:

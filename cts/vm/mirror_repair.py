@@ -141,7 +141,7 @@ class Scenarios:
         for preview in "attach", "overwrite":
             self.two.set_disk_failed(True)
             self.write(self.one, preview)
-            self.two.wait("grep ds:Diskless /proc/drbd")
+            self.two.wait("grep -e ds:Diskless -e cs:Unconfigured /proc/drbd")
             refuse(self.one, "muster mirror replace shop node2 --yes", "not a readable")
             self.two.set_disk_failed(False)
             if preview == "overwrite":
