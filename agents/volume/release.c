@@ -116,12 +116,24 @@ has_mount(const struct work *work, dev_t device, int process_fd)
     return MU_ANY(one, all.items, all.count, one->device == device);
 }
 
-static void
+/* Returns null if the program fails. */
+static char *
+output_read(const struct work *work, const char *const *argv)
+{
+    const struct mu_spawn_limits limits = {.timeout_ms = HELPER_MS, .size_max = OUTPUT_SIZE_MAX};
+    struct mu_text_buffer output;
+
+    mu_text_buffer_init(&output, work->arena);
+    return mu_spawn_capture(&(struct mu_spawn){.argv = argv}, &limits, &output) == 0 ? output.data
+                                                                                     : NULL;
+}
+
+static bool
 unit_control(const char *verb, const char *option, const char *unit)
 {
     const char *const argv[] = {"systemctl", verb, option, "--", unit, NULL};
 
-    (void)!mu_spawn_run(&(struct mu_spawn){.argv = argv}, HELPER_MS);
+    return mu_spawn_run(&(struct mu_spawn){.argv = argv}, HELPER_MS) == 0;
 }
 
 /* systemd listens on behalf of socket units, and cannot be killed. A socket's file might have been
@@ -130,14 +142,9 @@ static void
 socket_units_stop(const struct work *work)
 {
     static const char *const list[] = {"systemctl", "list-sockets", "--full", "--no-legend", NULL};
-    const struct mu_spawn_limits limits = {.timeout_ms = HELPER_MS, .size_max = OUTPUT_SIZE_MAX};
-    struct mu_text_buffer output;
+    char *output = output_read(work, list);
 
-    mu_text_buffer_init(&output, work->arena);
-    if (mu_spawn_capture(&(struct mu_spawn){.argv = list}, &limits, &output) != 0) {
-        return;
-    }
-    for (char *line; (line = strsep(&output.data, "\n"));) {
+    for (char *line; (line = strsep(&output, "\n"));) {
         char *rest = NULL;
         char *path = strtok_r(line, " ", &rest);
         const char *unit = path && *path == '/' ? strtok_r(NULL, " ", &rest) : NULL;
@@ -146,7 +153,7 @@ socket_units_stop(const struct work *work)
             mu_mounts_locate(AT_FDCWD, dirname(path)).device == work->release->device) {
             syslog(LOG_WARNING, "stopping unit %s, which keeps volume %s busy", unit,
                    work->release->root);
-            unit_control("stop", "--quiet", unit);
+            (void)unit_control("stop", "--quiet", unit);
         }
     }
 }
@@ -165,6 +172,29 @@ is_held_by_systemd(const struct work *work)
     return is_held;
 }
 
+/* No job mode keeps systemd from stopping the units that have BindsTo=, so they are started again.
+ */
+static void
+store_empty(const struct work *work, const char *unit)
+{
+    const char *const show[] = {"systemctl", "show", "--value", "-pBoundBy", "--", unit, NULL};
+    MU_VEC(const char *) bound = {0};
+
+    for (char *rest = output_read(work, show); rest;) {
+        const char *name = strsep(&rest, " \n");
+
+        if (*name && unit_control("is-active", "--quiet", name)) {
+            *mu_vec_add(work->arena, &bound) = name;
+        }
+    }
+    (void)unit_control("stop", "--job-mode=ignore-dependencies", unit);
+    (void)unit_control("clean", "--what=fdstore", unit); /* For FileDescriptorStorePreserve=yes. */
+    (void)unit_control("start", "--no-block", unit);
+    for (size_t i = 0; i < bound.count; i++) {
+        (void)unit_control("start", "--no-block", bound.items[i]);
+    }
+}
+
 /* These store the log streams, the sessions and the watchdog, and never a file of a service. */
 static bool
 is_essential(const char *unit)
@@ -179,17 +209,11 @@ descriptor_stores_empty(const struct work *work)
 {
     static const char *const list[] = {"systemctl", "show", "-pId,NFileDescriptorStore",
                                        "*.service", NULL};
-    const struct mu_spawn_limits limits = {.timeout_ms = HELPER_MS, .size_max = OUTPUT_SIZE_MAX};
-    struct mu_text_buffer output;
+    char *output = is_held_by_systemd(work) ? output_read(work, list) : NULL;
     const char *unit = NULL;
     bool has_store = false;
 
-    mu_text_buffer_init(&output, work->arena);
-    if (!is_held_by_systemd(work) ||
-        mu_spawn_capture(&(struct mu_spawn){.argv = list}, &limits, &output) != 0) {
-        return;
-    }
-    for (const char *line; (line = strsep(&output.data, "\n"));) {
+    for (const char *line; (line = strsep(&output, "\n"));) {
         if (mu_scan_has_prefix(line, "Id=")) {
             unit = line + strlen("Id=");
         } else if (*line) {
@@ -198,10 +222,7 @@ descriptor_stores_empty(const struct work *work)
             syslog(LOG_WARNING,
                    "restarting unit %s, whose stored descriptors might keep volume %s busy", unit,
                    work->release->root);
-            unit_control("stop", "--job-mode=ignore-dependencies", unit);
-            unit_control("clean", "--what=fdstore",
-                         unit); /* For FileDescriptorStorePreserve=yes. */
-            unit_control("start", "--no-block", unit);
+            store_empty(work, unit);
         }
     }
 }
