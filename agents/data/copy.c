@@ -30,28 +30,27 @@ enum {
 
 static const char list_path[] = MU_DATA_RUN_DIRECTORY "/versions";
 
-typedef MU_VEC(uint64_t) version_list;
-
 struct copy {
     struct mu_data_task *task;
+    bool is_first;
     bool is_final;
     int64_t start_ms;       /* A file that has changed since then is not listed. */
     const uint64_t *copied; /* The sorted list of the previous pass. */
     size_t copied_count;
-    version_list versions;    /* The list of this pass. */
-    version_list missing;     /* The versions that rsync has yet to copy. */
-    bool is_partial;          /* rsync could not read some file. */
-    uint64_t sum;             /* Of the versions of all entries. */
-    bool has_times;           /* A write through mmap(2) updates the change time. */
-    int64_t bytes;            /* What the copy has so far. */
-    struct mu_instant report; /* When the progress is due. */
+    MU_VEC(uint64_t) versions; /* The list of this pass. */
+    uint64_t sum;              /* Of the versions of all entries. */
+    bool has_times;            /* A write through mmap(2) updates the change time. */
+    int64_t bytes;             /* What the copy has so far. */
+    struct mu_instant report;  /* When the progress is due. */
 };
 
 static void
 progress_write(struct copy *copy, int64_t more_bytes)
 {
     if (mu_instant_is_due(copy->report, mu_clock_now())) {
-        json_auto_t *progress = json_pack("{s:I}", "copied", (json_int_t)copy->bytes + more_bytes);
+        json_auto_t *progress =
+            json_pack("{s:I, s:b}", "copied", (json_int_t)copy->bytes + more_bytes, "verifying",
+                      !copy->is_first);
 
         (void)json_dump_file(progress, MU_DATA_PROGRESS, 0);
         copy->report = mu_instant_after(mu_clock_now(), PROGRESS_MS);
@@ -69,12 +68,6 @@ version_make(const FTSENT *entry)
         .low;
 }
 
-static void
-version_add(const struct copy *copy, version_list *list, uint64_t version)
-{
-    *mu_vec_add(copy->task->arena, list) = version;
-}
-
 static int
 versions_compare(const void *left, const void *right)
 {
@@ -82,6 +75,21 @@ versions_compare(const void *left, const void *right)
     const uint64_t b = *(const uint64_t *)right;
 
     return (a > b) - (a < b);
+}
+
+static bool
+is_listed(const struct copy *copy, uint64_t version)
+{
+    return copy->copied_count > 0 &&
+           bsearch(&version, copy->copied, copy->copied_count, sizeof(version), versions_compare);
+}
+
+/* Returns how the list has a version that was left to rsync. That copy can have zeros after a read
+ * error, or the contents of another file if a directory was renamed and renamed back. */
+static uint64_t
+unverified_make(uint64_t version)
+{
+    return ~version;
 }
 
 static off_t
@@ -148,12 +156,11 @@ contents_update(struct copy *copy, const FTSENT *entry, int from, int directory_
         return true;
     }
     copy->bytes += entry->fts_statp->st_blocks * SECTOR_BYTES;
-    if (copy->copied_count > 0 &&
-        bsearch(&version, copy->copied, copy->copied_count, sizeof(version), versions_compare)) {
+    if (is_listed(copy, version)) {
         return true;
     }
     /* The other names of the copy might belong to another file by now. */
-    if (old.st_nlink > 1) {
+    if (old.st_nlink > 1 && !is_listed(copy, unverified_make(version))) {
         *ret_is_missing = true;
         return mu_data_check(copy->task, unlinkat(directory_fd, entry->fts_name, 0), "copy",
                              entry->fts_path);
@@ -173,6 +180,7 @@ file_visit(struct copy *copy, const FTSENT *entry, int directory_fd)
 {
     const struct timespec changed = entry->fts_statp->st_ctim;
     const int fd = open(entry->fts_accpath, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+    const uint64_t version = version_make(entry);
     bool is_missing = false;
     bool is_done;
 
@@ -191,7 +199,8 @@ file_visit(struct copy *copy, const FTSENT *entry, int directory_fd)
     (void)close(fd);
     if (copy->has_times &&
         (int64_t)changed.tv_sec * 1000 + changed.tv_nsec / 1000000 < copy->start_ms) {
-        version_add(copy, is_missing ? &copy->missing : &copy->versions, version_make(entry));
+        *mu_vec_add(copy->task->arena, &copy->versions) =
+            is_missing ? unverified_make(version) : version;
     }
     progress_write(copy, 0);
     return is_done;
@@ -334,13 +343,9 @@ rsync_run(struct copy *copy, const char *const *argv, const char *root)
         (void)mu_file_read_fd(errors_fd, errors, sizeof(errors) - 1);
         (void)close(errors_fd);
     }
-    /* A running service deletes and truncates files. A file that rsync could not read has zeros in
-     * its copy, so nothing that rsync has copied in this pass can be trusted then. */
-    if (!copy->is_final && status == RSYNC_PARTIAL) {
-        copy->is_partial = true;
-        return true;
-    }
-    return status == 0 || (!copy->is_final && status == RSYNC_VANISHED) ||
+    /* A running service deletes and truncates files. */
+    return status == 0 ||
+           (!copy->is_final && (status == RSYNC_VANISHED || status == RSYNC_PARTIAL)) ||
            mu_data_fail(copy->task, "cannot copy the data: %s",
                         pid < 0 ? "cannot run rsync" : errors);
 }
@@ -388,9 +393,6 @@ sum_verify(struct copy *copy)
 static bool
 list_write(struct copy *copy)
 {
-    for (size_t i = 0; !copy->is_partial && i < copy->missing.count; i++) {
-        version_add(copy, &copy->versions, copy->missing.items[i]);
-    }
     MU_SORT(copy->versions.items, copy->versions.count, versions_compare);
     errno = -mu_atomic_file_replace(
         &(struct mu_atomic_file){.directory_fd = AT_FDCWD, .name = list_path, .mode = 0600},
@@ -405,10 +407,12 @@ is_repeated(const char *const *roots, size_t index)
     return MU_ANY(earlier, roots, index, mu_text_equal(*earlier, roots[index]));
 }
 
-bool
-mu_data_copy(struct mu_data_task *task, const char *const *roots, enum mu_data_pass pass)
+static bool
+pass_run(struct mu_data_task *task, const char *const *roots, enum mu_data_pass pass)
 {
-    struct copy copy = {.task = task, .is_final = pass == MU_DATA_PASS_FINAL};
+    struct copy copy = {.task = task,
+                        .is_first = pass == MU_DATA_PASS_FIRST,
+                        .is_final = pass == MU_DATA_PASS_FINAL};
     struct stat list;
     bool is_done = true;
 
@@ -433,4 +437,11 @@ mu_data_copy(struct mu_data_task *task, const char *const *roots, enum mu_data_p
         is_done = is_repeated(roots, i) || root_update(&copy, roots, roots[i]);
     }
     return is_done && (copy.is_final ? sum_verify(&copy) : list_write(&copy));
+}
+
+bool
+mu_data_copy(struct mu_data_task *task, const char *const *roots, enum mu_data_pass pass)
+{
+    return pass_run(task, roots, pass) &&
+           (pass != MU_DATA_PASS_FIRST || pass_run(task, roots, MU_DATA_PASS_NEXT));
 }

@@ -6,14 +6,15 @@
  *
  * rsync copies new files and all metadata. Its test by size and modification time can miss a
  * change, and its checksums read everything. So each pass lists the versions of the files: path,
- * inode and change time. The next pass compares the contents of the files that are not in the list.
+ * inode and change time. The next pass compares the contents of the files that are not in the list,
+ * and of those that rsync has copied.
  *
  * Invariant: the final pass reads no unchanged file, and fails if a process still writes. */
 
 #include "agents/data/task.h"
 
 enum mu_data_pass {
-    MU_DATA_PASS_FIRST, /* Trusts nothing that an earlier command has copied. */
+    MU_DATA_PASS_FIRST, /* Trusts nothing of an earlier command, and verifies its own copy. */
     MU_DATA_PASS_NEXT,
     MU_DATA_PASS_FINAL,
 };

@@ -106,7 +106,8 @@ mu_data_run_job(struct mu_protect *protect, const char *action, bool is_copy)
             return MU_TOOL_FAILED;
         }
         if (is_copy && size > 0 && copied > 0 && mu_instant_is_due(report, mu_clock_now())) {
-            mu_tool_say(protect->tool, "copied %lld of %lld MiB",
+            mu_tool_say(protect->tool, "%s %lld of %lld MiB",
+                        mu_field_is_true(reply, "verifying") ? "verified" : "copied",
                         mu_data_to_mib(copied < size ? copied : size), mu_data_to_mib(size));
             report = mu_instant_after(mu_clock_now(), PROGRESS_MS);
         }
