@@ -22,13 +22,7 @@ DATA = "--data /srv/db --data /srv/www/"
 PROTECT = f"{SHOP} {DATA} --disk /dev/shared"
 UNPROTECT = "muster unprotect shop --yes"
 AS_HELPER = "setpriv --reuid helper --regid helper --init-groups"
-# Only systemd keeps the file open.
-STORER = """import os, signal, socket, sys
-link = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-link.connect(os.environ["NOTIFY_SOCKET"])
-with open(sys.argv[1]) as file: socket.send_fds(link, [b"FDSTORE=1"], [file.fileno()])
-link.send(b"READY=1")
-signal.pause()"""
+SWAP = "cd /srv/db; mv a c; mv b a; mv c b"
 KILL_JOB = "systemctl kill -s KILL muster-data"
 FILES = {
     "etc/systemd/system/shop.service": """[Unit]
@@ -41,6 +35,21 @@ Type=forking
 TimeoutStopSec=25
 [Install]
 WantedBy=multi-user.target
+""",
+    **{f"etc/systemd/system/{unit}.service":
+       f"[Service]\nType=notify\nFileDescriptorStoreMax=1\nExecStart=/usr/bin/python3 -S /opt/store {path}\n"
+       for unit, path in (("muster-storer", "/dev/null"), ("storer", "/srv/db"))},
+    "etc/systemd/system/bound.service":
+        "[Unit]\nBindsTo=storer.service\nAfter=storer.service\n[Service]\nExecStart=/bin/sleep infinity\n",
+    # Only systemd keeps the file open.
+    "opt/store": """import os, signal, socket, sys
+link = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+link.connect(os.environ["NOTIFY_SOCKET"])
+fd = os.open(sys.argv[1], os.O_RDONLY)
+socket.send_fds(link, [b"FDSTORE=1"], [fd])
+os.close(fd)
+link.send(b"READY=1")
+signal.pause()
 """,
     "opt/hook": "! mv /run/hook-$1 /run/ran-$1 2>/dev/null || sh -e /run/ran-$1 >&2\n",
     # The page is dirty from the start, so the write at the stop changes no time by itself.
@@ -96,7 +105,10 @@ while True:
 """,
 }
 WRAPPERS = {
-    "usr/bin/rsync": '#!/bin/sh\n$0.real "$@" || exit; test "$1" = --version || sh /opt/hook rsync\n',
+    "usr/bin/rsync": """#!/bin/sh
+test "$1" != --version || exec $0.real "$@"
+sh /opt/hook before-rsync; $0.real "$@" && sh /opt/hook rsync
+""",
     "usr/libexec/muster/setup-data": """#!/bin/sh
 read -r task; printf %s "$task" | $0.real; action=${task#*'"action":"'}; sh /opt/hook "${action%%'"'*}"
 """,
@@ -213,7 +225,8 @@ class Data(unittest.TestCase):
         self.refused(f"{PROTECT} --nodes node2", 'mounted on node "node1"', self.two)
         self.hook("unit-stop", "sh /opt/change")
         self.hook("await", "false")
-        self.assertIn("retrying", self.two.run(f"{UNPROTECT} 2>&1"))
+        self.assertNotIn("unchanged", json.loads(self.two.run(f"{UNPROTECT} --format json 2>/run/errors")))
+        self.assertIn("retrying", self.two.run("cat /run/errors"))
         self.assert_serves(self.one, False)
         self.refused(UNPROTECT, "not found")
         self.refused(PROTECT, "has a signature")
@@ -231,7 +244,8 @@ class Data(unittest.TestCase):
         count = "awk '/^rchar/ { print $2 }' /proc/$(systemctl show --value -p MainPID muster-data)/io"
         self.hook("unit-stop", f"sh /opt/change; {count} >/run/read")
         self.hook("unit-start", f"{count} >>/run/read")
-        self.hook("rsync", "echo 'exit 23' >/run/hook-rsync")  # A file shrinks during the second pass.
+        # In each pass before the stop, rsync reports a file that has shrunk.
+        self.hook("rsync", "systemctl -q is-active shop || exit 0; cp /run/ran-rsync /run/hook-rsync; exit 23")
         for step in "require", "unclaim":
             self.kill_at(step, f"{AS_HELPER} {PROTECT}")
         self.two.run("rm -f /etc/systemd/system/shop.service.d/*")
@@ -254,11 +268,11 @@ class Data(unittest.TestCase):
         self.two.run("muster --wait resource maintenance shop on && echo new >/srv/db/upgrade && systemctl start shop"
                      " && ! systemctl is-active shop && muster --wait resource maintenance shop off")
         self.one.run("systemd-run -u stray --socket-property=ListenStream=/run/muster-volumes/shop-data/socket true")
-        for unit, path in ("muster-storer", "/dev/null"), ("storer", "/srv/db/same"):
-            self.one.run(f"systemd-run -u {unit} -pType=notify -pFileDescriptorStoreMax=1 python3 -c '{STORER}' {path}")
+        essential = self.one.run("systemctl start muster-storer bound && systemctl show -p MainPID muster-storer")
         self.two.run("muster --wait resource move shop node2")
-        self.one.run("! systemctl is-active stray.socket && ! systemctl is-active storer"
-                     " && systemctl is-active muster-storer")
+        self.one.run("! systemctl is-active stray.socket")
+        self.one.wait("systemctl is-active bound", "the restart of the unit that had stored a descriptor")
+        self.assertEqual(self.one.run("systemctl stop storer; systemctl show -p MainPID muster-storer"), essential)
         self.assert_serves(self.two, True, self.one)
         self.assertNotIn("/dev/loop", self.one.run("grep 'srv\\|muster-[dv]' /proc/mounts", check=False))
         self.kill_at("copy-out", UNPROTECT, self.two)
@@ -292,11 +306,15 @@ class Data(unittest.TestCase):
         self.one.run("muster unprotect test-good --yes --wait; grep filer /proc/mounts")
         self.assertEqual(self.one.run(process), pid)
 
-    def test_7_a_change_during_the_copy_is_no_conflict(self):
-        revision = json.loads(self.two.run("wipefs -q --all /dev/shared; muster api revisions"))["current"]
-        self.hook("rsync", "muster configure property cluster-delay=61s", self.two)
-        self.two.run(f"{PROTECT} --wait --if-revision {revision} && muster configure show | grep cluster-delay=61s")
-        self.assert_serves(self.two, True)
+    def test_7_changes_during_the_copy(self):
+        self.two.run("wipefs --all /dev/shared")
+        for delay, command in (61, PROTECT), (62, UNPROTECT):
+            revision = json.loads(self.two.run("muster api revisions"))["current"]
+            self.hook("before-rsync", SWAP, self.two)
+            self.hook("rsync", f"{SWAP}; python3 -S /opt/describe >/run/expected;"
+                               f" muster configure property cluster-delay={delay}", self.two)
+            self.two.run(f"{command} --wait --if-revision {revision} && muster configure show | grep delay={delay}")
+            self.assert_serves(self.two, command == PROTECT)
         self.assertIn("blk-availability.service", self.two.run("systemctl show -p After musterd"))
 
 

@@ -143,6 +143,16 @@ takeover_run_interruptible(struct mu_protect *protect)
     return code;
 }
 
+/* The nodes change before the commit, so a later conflict would leave the service unmanaged. */
+static int
+precondition_consume(struct mu_tool *tool)
+{
+    const int code = mu_precondition_check_current(tool);
+
+    mu_precondition_clear(tool);
+    return code;
+}
+
 int
 mu_protect_take_targets(struct mu_cib_edit *edit, void *context)
 {
@@ -165,9 +175,7 @@ mu_protect_take_targets(struct mu_cib_edit *edit, void *context)
     if (code || tool->is_dry_run) {
         return code;
     }
-    code = mu_precondition_check_current(tool);
-    /* The nodes change before the commit, so a later conflict would leave the service unmanaged. */
-    mu_precondition_clear(tool);
+    code = precondition_consume(tool);
     code = code ? code : takeover_run_interruptible(protect);
     return code ? code : stage_run(protect, MU_PROTECT_REPORT);
 }
@@ -179,9 +187,10 @@ release_run(struct mu_protect *protect)
     int code = stage_run(protect, MU_PROTECT_UNDO_PREPARE);
 
     code = code ? code : stage_run(protect, MU_PROTECT_UNDO);
-    code = code ? code
-                : mu_cib_edit_run(protect->tool, commit_edit,
-                                  &(struct commit){protect, MU_PROTECT_UNDO_CONFIGURE});
+    if (!code && mu_cib_edit_has_changed(protect->edit)) {
+        code = mu_cib_edit_run(protect->tool, commit_edit,
+                               &(struct commit){protect, MU_PROTECT_UNDO_CONFIGURE});
+    }
     return code ? code : stage_run(protect, MU_PROTECT_UNDO_FINISH);
 }
 
@@ -198,6 +207,7 @@ mu_protect_release_targets(struct mu_cib_edit *edit, void *context)
     if (code || edit->tool->is_dry_run) {
         return code;
     }
-    code = change_run(protect, release_run);
+    code = precondition_consume(edit->tool);
+    code = code ? code : change_run(protect, release_run);
     return code ? code : mu_client_settle(edit->tool);
 }
