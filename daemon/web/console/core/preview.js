@@ -66,6 +66,8 @@ function verdictOf(answer, services, steps) {
       `for ${timeOf(pauses[0])}.`,
   ].filter(Boolean);
   if (losses.length) return [ends.length ? "bad" : "warn", losses.join(" ") + doubt];
+  if (answer.steps?.some(one => ["switch-data", "restart"].includes(one.step))) return ["warn",
+    `The service will be restarted once.${doubt}`];
   if (doubt) return ["warn", `No downtime is known.${doubt}`];
   if (answer.deferred) return ["warn", sentence(answer.deferred)];
   if (answer.balance) return ["warn", sentence(answer.balance)];
