@@ -227,6 +227,12 @@ class Review(LabTest):
         self.assertIn("/dev/new", self.configuration())
         return self.update, MIRROR
 
+    def case_removes_volume(self):
+        self.load("primitive files ocf:muster:volume params device=/dev/old directories=/srv meta target-role=Stopped")
+        self.assertIn("muster unprotect", self.tool("--yes", "rollback", "-1").stderr)
+        self.assertIn("/dev/old", self.configuration())
+        return self.delete, "files"
+
     def case_drain_writes(self):
         self.add_database()
         return self.drain, "node2"

@@ -241,16 +241,15 @@ mu_rule_check_data_record(struct mu_review *review)
     }
 }
 
-/* Returns null unless the resource is a mirror. */
+/* Returns null unless the resource has the agent ocf:muster:TYPE. */
 static const char *
-mirror_param_get(const struct mu_review *review, const struct mu_config *config, uint32_t index,
-                 const char *name)
+agent_param_get(const struct mu_review *review, const struct mu_config *config, uint32_t index,
+                const char *type, const char *name)
 {
     const struct mu_params_context context = {
         .config = config, .resource = index, .now_ms = review->host.now_ms};
 
-    return index != MU_CONFIG_NONE &&
-                   mu_text_equal_or_null(config->resources[index].type, "drbd") &&
+    return index != MU_CONFIG_NONE && mu_text_equal_or_null(config->resources[index].type, type) &&
                    mu_text_equal_or_null(config->resources[index].provider, "muster")
                ? mu_params_lookup_param(&context, name)
                : NULL;
@@ -266,11 +265,12 @@ mu_rule_check_mirror_disk(struct mu_review *review)
         const char *id = review->former->resources[i].id;
 
         for (size_t j = 0; j < MU_COUNT(names); j++) {
-            const char *before = mirror_param_get(review, review->former, i, names[j]);
+            const char *before = agent_param_get(review, review->former, i, "drbd", names[j]);
             const char *after =
-                before ? mirror_param_get(review, review->config,
-                                          mu_config_find_resource(review->config, id), names[j])
-                       : NULL;
+                before
+                    ? agent_param_get(review, review->config,
+                                      mu_config_find_resource(review->config, id), "drbd", names[j])
+                    : NULL;
 
             if (after && !mu_text_equal(before, after)) {
                 const char *message = mu_text_make(
@@ -281,6 +281,26 @@ mu_rule_check_mirror_disk(struct mu_review *review)
                 mu_rule_report(review, id, message)->remedies.advice =
                     "keep the current value, and change it with \"muster mirror replace\"";
             }
+        }
+    }
+}
+
+/* No plan shows this outage: the units of the service start only where the data is mounted. */
+void
+mu_rule_check_removes_volume(struct mu_review *review)
+{
+    for (uint32_t i = 0; review->former && i < review->former->resources_count; i++) {
+        const char *id = review->former->resources[i].id;
+
+        if (agent_param_get(review, review->former, i, "volume", "device") &&
+            mu_config_find_resource(review->config, id) == MU_CONFIG_NONE) {
+            const char *message = mu_text_make(
+                review->arena,
+                "volume \"%s\" would be removed, so its service can no longer run: the data stays on the unmounted disk",
+                id);
+
+            mu_rule_report(review, id, message)->remedies.advice =
+                "keep the volume, or first copy the data back with \"muster unprotect\"";
         }
     }
 }
