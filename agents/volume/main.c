@@ -11,6 +11,7 @@
 #include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/sysmacros.h>
 #include <sys/xattr.h>
 #include <syslog.h>
@@ -423,6 +424,22 @@ has_failed(const struct agent *agent, const struct mu_mount *root)
            (getxattr(root->path, "user.muster", NULL, 0) < 0 && errno == EIO);
 }
 
+/* A full volume is no failure, because it would be as full on any other node. */
+static int
+space_check(const struct agent *agent)
+{
+    struct statvfs usage;
+
+    if (mu_text_equal(variable_get("OCF_RESKEY_CRM_meta_interval", "0"), "0") ||
+        statvfs(agent->root, &usage) < 0 ||
+        (usage.f_bavail > usage.f_blocks / 100 && usage.f_favail > usage.f_files / 100)) {
+        return OCF_SUCCESS;
+    }
+    return exit_reason_print(
+        OCF_DEGRADED,
+        "the volume has used 99%% or more of its space or inodes; delete files, or enlarge the disk; for a mirror, see \"muster mirror grow --help\"");
+}
+
 static int
 monitor(const struct agent *agent)
 {
@@ -448,7 +465,7 @@ monitor(const struct agent *agent)
                                      agent->directories.items[i], agent->root_mount->source);
         }
     }
-    return OCF_SUCCESS;
+    return space_check(agent);
 }
 
 static const struct action {

@@ -113,6 +113,15 @@ class Volume(LabTest):
         if done.returncode:
             self.skipTest(done.stderr)
 
+    def test_a_full_volume_is_degraded(self):
+        self.call("start")
+        self.sh(f"! head -c 64M /dev/zero >{DB}/large")
+        self.assertIn("delete files", self.call("monitor", 190, CRM_meta_interval=10000))
+        self.call("monitor")
+        self.sh(f"rm {DB}/large; sync -f {DB}")
+        self.call("monitor", CRM_meta_interval=10000)
+        self.stop()
+
     def test_it_is_mounted_once(self):
         self.call("start")
         self.call("start")
