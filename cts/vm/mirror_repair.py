@@ -133,6 +133,15 @@ class Scenarios:
         for node in self.pair.nodes:
             assert secret.encode() not in (self.pair.logs / f"{node.name}.log").read_bytes()
 
+    def maintenance(self) -> None:
+        """The primary stays under a volume that the cluster may not unmount."""
+        self.one.run("muster --wait resource maintenance shop on && muster --wait --yes node standby node1")
+        self.write(self.one, "maintenance")
+        self.one.run("muster --wait resource maintenance shop off")
+        self.check_files(self.two)
+        self.one.run("muster --wait node online node1")
+        self.check_copies()
+
     def disk(self) -> None:
         refuse(self.one, "muster mirror promote shop node2 --yes", "muster resource move")
         refuse(self.one, "muster mirror replace shop node1 --disk /dev/vdb --yes", "is the primary")
@@ -208,7 +217,8 @@ class Scenarios:
         self.setup()
 
 
-ORDER = ("module", "port", "undo", "kill", "setup", "secret", "disk", "split", "node", "rename", "grow", "unprotect")
+ORDER = ("module", "port", "undo", "kill", "setup", "secret", "maintenance", "disk", "split", "node", "rename",
+         "grow", "unprotect")
 
 
 def main() -> int:

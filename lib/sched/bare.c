@@ -17,6 +17,7 @@
 #include "sched/location.h"
 #include "sched/location_link.h"
 #include "sched/migrate.h"
+#include "sched/mounted.h"
 #include "sched/node_state.h"
 #include "sched/notify.h"
 #include "sched/order.h"
@@ -107,6 +108,7 @@ snapshot_read(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     mu_failure_read_failcounts(sched);
     mu_failure_read_blocks(sched);
     mu_history_run(sched);
+    mu_mounted_keep_devices(sched);
     mu_flight_read(sched);
     mu_result_note_before(sched);
     if (!(flags & MU_SCHED_STATE) || (flags & MU_SCHED_BANS)) {

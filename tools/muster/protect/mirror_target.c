@@ -16,6 +16,7 @@
 #include "model/cib_request.h"
 #include "model/replication_mark.h"
 #include "tools/common/cli/diagnostic.h"
+#include "tools/common/client/request.h"
 #include "tools/muster/protect/data.h"
 #include "tools/muster/protect/mirror.h"
 #include "whatif/inject.h"
@@ -346,6 +347,20 @@ clone_disable(struct mu_cib_edit *edit, void *context)
     return clone_manage(edit, context, "Stopped");
 }
 
+/* The cluster keeps the primary for as long as it has the volume on record as mounted. */
+static int
+volume_refresh(struct mu_protect *protect)
+{
+    const struct mu_tool_voice voice = mu_tool_hush(protect->tool);
+    const int code = protect->data && protect->data->is_configured
+                         ? mu_request_send(protect->tool, "refresh",
+                                           (const char *[]){"resource", protect->data->id, NULL})
+                         : MU_TOOL_OK;
+
+    mu_tool_speak(protect->tool, voice);
+    return code;
+}
+
 /* A deleted clone would stop in any order, and its primary could write the record again. */
 static int
 mirror_undo(struct mu_protect *protect)
@@ -358,7 +373,8 @@ mirror_undo(struct mu_protect *protect)
     if (!mirror) {
         return MU_TOOL_OK;
     }
-    code = mu_mirror_commit(mirror, clone_disable);
+    code = volume_refresh(protect);
+    code = code ? code : mu_mirror_commit(mirror, clone_disable);
     json_object_foreach(mirror->hosts, node, host)
     {
         code = code ? code : mu_mirror_await_state(mirror, node, "stopped");
