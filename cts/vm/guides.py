@@ -63,6 +63,7 @@ class Guides(guide.Runner):
             self.controllers[name].connect(guest.pid())
         # Emulated guests are slow, and parallel probes starve Corosync.
         self.cluster_create("--failover patient", "op_defaults timeout=300s\n"
+                            "rsc_defaults health-check-interval=30s health-check-timeout=60s\n"
                             "property stonith-timeout=300s node-action-limit=1\n")
 
     def event_disconnect(self, name: str) -> None:
