@@ -138,6 +138,23 @@ blocks_update(int from, int to, off_t size)
     return 0;
 }
 
+/* The copy is open only for reading, so the update fails at the first difference. */
+static bool
+is_equal_link(const FTSENT *entry, const struct stat *old, int from, int directory_fd)
+{
+    const int to = openat(directory_fd, entry->fts_name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    bool is_equal;
+
+    if (to < 0) {
+        return false;
+    }
+    is_equal = old->st_nlink <= entry->fts_statp->st_nlink &&
+               old->st_size == entry->fts_statp->st_size &&
+               blocks_update(from, to, old->st_size) == 0;
+    (void)close(to);
+    return is_equal;
+}
+
 /* 'directory_fd' is the copy of the file's directory, or -1. What is missing is left to rsync, and
  * sets '*ret_is_missing'. */
 static bool
@@ -160,9 +177,11 @@ contents_update(struct copy *copy, const FTSENT *entry, int from, int directory_
         return true;
     }
     /* The other names of the copy might belong to another file by now. */
-    if (old.st_nlink > 1 && !is_listed(copy, unverified_make(version))) {
-        *ret_is_missing = true;
-        return mu_data_check(copy->task, unlinkat(directory_fd, entry->fts_name, 0), "copy",
+    if (old.st_nlink > 1) {
+        *ret_is_missing = !is_listed(copy, unverified_make(version)) ||
+                          !is_equal_link(entry, &old, from, directory_fd);
+        return !*ret_is_missing ||
+               mu_data_check(copy->task, unlinkat(directory_fd, entry->fts_name, 0), "copy",
                              entry->fts_path);
     }
     to = openat(directory_fd, entry->fts_name, O_RDWR | O_NOFOLLOW | O_CLOEXEC);

@@ -64,6 +64,7 @@ if not os.fork():
     "opt/fill": r"""import os, struct
 os.system('''mkdir -p /srv/db/a /srv/db/b /srv/www; cd /srv/db; truncate -s 2 mapped
     echo a >a/file; echo b >b/file; touch -r a/file b/file; echo 1 >same; echo x >linked; echo y >pair
+    echo 1 >a/g; echo 2 >a/h; echo 3 >b/g; ln b/g b/h
     ln linked /srv/www/linked; ln pair twin; ln -s /nowhere symbolic; mkfifo fifo
     truncate -s 300M sparse; echo end >>sparse; echo x >"$(printf 'odd\\n\\377')"
     head -c 20M /dev/urandom >bulk; chown -hR shop:shop .; chmod 2750 .; chmod 4711 same''')
