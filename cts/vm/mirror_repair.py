@@ -135,9 +135,9 @@ class Scenarios:
 
     def maintenance(self) -> None:
         """The primary stays under a volume that the cluster may not unmount."""
-        self.one.run("muster --wait resource maintenance shop on && muster --wait --yes node standby node1")
+        self.one.run("muster --wait resource maintenance shop-service on && muster --wait --yes node standby node1")
         self.write(self.one, "maintenance")
-        self.one.run("muster --wait resource maintenance shop off")
+        self.one.run("muster --wait resource maintenance shop-service off")
         self.check_files(self.two)
         self.one.run("muster --wait node online node1")
         self.check_copies()

@@ -18,6 +18,7 @@
 #include "replica/job_health.h"
 #include "replica/remotes.h"
 #include "replica/unproven.h"
+#include "sched/mounted.h"
 
 enum { TARGETS_MAX = 4, PROBES_MAX = 32 };
 
@@ -967,6 +968,25 @@ arrival_find(const struct mu_state *state, const struct mu_state_node *node, boo
     return NULL;
 }
 
+/* Returns whether the cluster stops the active 'resource' before its node leaves. Volumes have the
+ * same feature level as the copy of files. */
+static bool
+is_stopped_at_shutdown(const struct mu_state *state, const struct mu_state_node_history *history,
+                       const char *resource)
+{
+    const struct mu_config *config = state->config;
+    const uint32_t own = mu_state_find_primitive(config, resource);
+
+    return mu_safety_is_managed(state, resource) &&
+           (mu_state_level(state) < MU_FEATURE_COPY ||
+            !MU_ANY(row, history->rows, history->count,
+                    row->slot == MU_SLOT_LAST &&
+                        mu_evidence_get_activity(state, row) == MU_HOLD_YES &&
+                        mu_mounted_depends_on(
+                            config, mu_state_find_primitive(config, row->op.resource), own) &&
+                        !mu_safety_is_managed(state, row->op.resource)));
+}
+
 bool
 mu_safety_may_leave(const struct mu_state *state,
                     const struct mu_state_node *node, struct mu_errbuf *err)
@@ -999,7 +1019,7 @@ mu_safety_may_leave(const struct mu_state *state,
         if (row->slot == MU_SLOT_LAST &&
             strcmp(row->agent.class_name, "stonith") != 0 &&
             mu_evidence_get_activity(state, row) == MU_HOLD_YES &&
-            mu_safety_is_managed(state, row->op.resource)) {
+            is_stopped_at_shutdown(state, history, row->op.resource)) {
             mu_errbuf_set(err, "resource \"%s\" is still active on the node",
                           row->op.resource);
             return false;
@@ -1052,7 +1072,7 @@ mu_safety_is_left_alone(const struct mu_state *state,
             mu_evidence_get_activity(state, row) != MU_HOLD_YES) {
             continue;
         }
-        if (!is_all && mu_safety_is_managed(state, row->op.resource)) {
+        if (!is_all && is_stopped_at_shutdown(state, history, row->op.resource)) {
             return false;
         }
         is_any = true;

@@ -2,14 +2,20 @@
 #ifndef MU_SCHED_MOUNTED_H
 #define MU_SCHED_MOUNTED_H
 
-/* Mounted: keeps the device under a volume that the cluster may not unmount. Its demotion would
- * fail, and a healthy node would be fenced.
+/* Mounted: keeps the volume and the device under an unmanaged service. The demotion of a mounted
+ * device would fail, and a healthy node would be fenced.
  *
  * Invariant: only a configuration with ocf:muster:volume is affected. */
 
-#include "sched/state.h"
+#include "model/config.h"
 
-/* Makes the promoted instance under each unmanaged volume unmanaged. It needs the history. */
-void mu_mounted_keep_devices(struct mu_sched *sched);
+struct mu_sched;
+
+/* Returns whether 'user' is a volume or follows one in its group, and 'base' is an earlier member
+ * or the promoted device of that volume. Both are primitives, or MU_CONFIG_NONE. */
+bool mu_mounted_depends_on(const struct mu_config *config, uint32_t user, uint32_t base);
+
+/* Makes unmanaged what an unmanaged resource so depends on. It needs the history. */
+void mu_mounted_keep_bases(struct mu_sched *sched);
 
 #endif /* MU_SCHED_MOUNTED_H */
