@@ -108,8 +108,8 @@ snapshot_read(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     mu_failure_read_failcounts(sched);
     mu_failure_read_blocks(sched);
     mu_history_run(sched);
-    mu_mounted_keep_bases(sched);
     mu_flight_read(sched);
+    mu_mounted_keep_bases(sched);
     mu_result_note_before(sched);
     if (!(flags & MU_SCHED_STATE) || (flags & MU_SCHED_BANS)) {
         mu_location_make(sched);

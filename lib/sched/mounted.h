@@ -15,7 +15,8 @@ struct mu_sched;
  * or the promoted device of that volume. Both are primitives, or MU_CONFIG_NONE. */
 bool mu_mounted_depends_on(const struct mu_config *config, uint32_t user, uint32_t base);
 
-/* Makes unmanaged what an unmanaged resource so depends on. It needs the history. */
+/* Makes unmanaged what an unmanaged resource so depends on. It needs the history and the
+ * pending operations. */
 void mu_mounted_keep_bases(struct mu_sched *sched);
 
 #endif /* MU_SCHED_MOUNTED_H */
