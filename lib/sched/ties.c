@@ -66,16 +66,16 @@ set_has_tie(const struct mu_config_set *set, const uint32_t *ties, uint32_t tie)
                   *one != MU_CONFIG_NONE && ties[*one] == tie);
 }
 
+static bool
+ticket_has_tie(const struct mu_config_ticket *ticket, const uint32_t *ties, uint32_t tie)
+{
+    return (ticket->resource != MU_CONFIG_NONE && ties[ticket->resource] == tie) ||
+           MU_ANY(set, ticket->sets, ticket->sets_count, set_has_tie(set, ties, tie));
+}
+
 bool
 mu_ties_have_ticket(const struct mu_config *config, const uint32_t *ties, uint32_t resource)
 {
-    for (uint32_t i = 0; i < config->tickets_count; i++) {
-        const struct mu_config_ticket *one = &config->tickets[i];
-
-        if ((one->resource != MU_CONFIG_NONE && ties[one->resource] == ties[resource]) ||
-            MU_ANY(set, one->sets, one->sets_count, set_has_tie(set, ties, ties[resource]))) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(one, config->tickets, config->tickets_count,
+                  ticket_has_tie(one, ties, ties[resource]));
 }
