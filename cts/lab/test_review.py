@@ -259,6 +259,11 @@ class Review(LabTest):
         self.add_database(required=0, score="-INFINITY")
         return self.standby, "node1"
 
+    def case_unreplicated(self):
+        self.add_database(required=0)
+        self.publish("node1", loss="the cache")
+        return self.standby, "node1"
+
     def case_fencing(self):
         self.lab.run("node1", "muster", "api", "ticket", "name=site", "value=grant")
         self.lab.run("node1", "muster", "api", "ticket", "name=site", "value=revoke")

@@ -196,6 +196,9 @@ mu_update_replica_lag_evidence(const struct mu_update_replicas *replicas,
     if (mu_update_replica_lacks_primary(replicas, place)) {
         return "no instance is promoted";
     }
+    if (reported.is_async_only && reported.is_healthy) {
+        return NULL;
+    }
     if (primary && reported.state != MU_REPLICATION_NONE) {
         return reported.is_outage ? "it acknowledges no writes"
                                   : mu_replication_find_obstacle(replicas->arena, &reported);
@@ -225,13 +228,18 @@ mu_update_replica_warning(const struct mu_update_replicas *replicas,
                           const struct mu_plan_placement *place)
 {
     const char *text = NULL;
+    struct mu_replication reported;
 
-    if (place != promoted_instance_find(replicas->plan, place) ||
-        mu_replication_read(replicas->arena, replicas->snapshot, replicas->plan, place).state !=
-            MU_REPLICATION_NONE) {
+    if (place != promoted_instance_find(replicas->plan, place)) {
         return NULL;
     }
-    if (has_agent_type(replicas, place, "pgsql")) {
+    reported = mu_replication_read(replicas->arena, replicas->snapshot, replicas->plan, place);
+    if (reported.state != MU_REPLICATION_NONE) {
+        text = reported.loss
+                   ? mu_text_make(replicas->arena, "a switchover leaves behind %s",
+                                  mu_text_clean(replicas->arena, reported.loss, MU_TEXT_LINE))
+                   : NULL;
+    } else if (has_agent_type(replicas, place, "pgsql")) {
         text = "the pgsql agent does not start a former primary while its PGSQL.lock exists; let "
                "the update's command remove the file as muster-agents(7) shows";
     } else if (has_agent_type(replicas, place, "mariadb")) {

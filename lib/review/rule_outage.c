@@ -128,7 +128,7 @@ would_block(struct mu_arena *arena, const struct mu_snapshot *snapshot, const st
         }
         if (place->role == MU_ROLE_PROMOTED) {
             required = one->required;
-        } else if (place->role >= MU_ROLE_STARTED && one->is_current) {
+        } else if (place->role >= MU_ROLE_STARTED && one->is_current && !one->is_async_only) {
             standbys++;
         }
     }
@@ -165,6 +165,36 @@ mu_rule_check_no_writes(struct mu_review *review)
 
             mu_rule_report(review, one->id, message)->remedies.advice =
                 "wait until \"muster status\" shows a second current copy";
+        }
+    }
+}
+
+static bool
+is_promoted_elsewhere(struct mu_review_outcome *outcome, const struct mu_replication *primary)
+{
+    const struct mu_plan *plan = mu_outcome_get_plan(outcome);
+    const uint32_t primitive = mu_config_find_resource(outcome->after->config, primary->id);
+
+    return MU_ANY(
+        place, plan->after, plan->after_count,
+        place->primitive == primitive && place->role == MU_ROLE_PROMOTED &&
+            place->node != MU_PLAN_NONE &&
+            !mu_text_equal(outcome->after->status->nodes[place->node].name, primary->node));
+}
+
+void
+mu_rule_check_unreplicated(struct mu_review *review)
+{
+    const mu_replications list = mu_replication_list(review->arena, review->outcome->before, NULL);
+
+    for (size_t i = 0; i < list.count; i++) {
+        const struct mu_replication *one = &list.items[i];
+
+        if (one->is_promoted && one->loss && is_promoted_elsewhere(review->outcome, one)) {
+            (void)mu_rule_report(
+                review, one->id,
+                mu_text_make(review->arena, "the switchover of resource \"%s\" leaves behind %s",
+                             one->id, mu_text_clean(review->arena, one->loss, MU_TEXT_LINE)));
         }
     }
 }

@@ -190,6 +190,8 @@ replica_classify(const struct reader *reader, struct mu_replication *one)
     one->is_current = one->is_promoted
                           ? state == MU_REPLICATION_PRIMARY
                           : state == MU_REPLICATION_SYNC || state == MU_REPLICATION_ASYNC;
+    one->is_async_only =
+        state == MU_REPLICATION_ASYNC && score_read(reader, one->place) <= -MU_SCORE_INFINITY;
     one->is_healthy = one->is_current && !one->problem;
     one->is_rejoining =
         !one->is_promoted && !one->is_current && !one->problem && state != MU_REPLICATION_FAILED &&
@@ -209,6 +211,7 @@ mu_replication_read(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     const struct reader reader = {arena, snapshot, plan};
     struct mu_replication one = {.place = place};
     int64_t required;
+    int64_t quorum;
 
     if (!is_active(&reader, place) ||
         !mu_params_is_promotable(snapshot->config, place->primitive, snapshot->now_ms)) {
@@ -233,6 +236,9 @@ mu_replication_read(struct mu_arena *arena, const struct mu_snapshot *snapshot,
             : number_parse(text_read(&reader, place, MU_REPLICATION_MARK_LAG), INT64_MAX);
     one.progress = number_parse(text_read(&reader, place, MU_REPLICATION_MARK_PROGRESS), 100);
     one.required = required > 0 ? (uint32_t)required : 0;
+    quorum = number_parse(text_read(&reader, place, MU_REPLICATION_MARK_QUORUM), INT32_MAX);
+    one.quorum = quorum > 0 ? (uint32_t)quorum : 0;
+    one.loss = text_read(&reader, place, MU_REPLICATION_MARK_LOSS);
     one.notice = text_read(&reader, place, MU_REPLICATION_MARK_NOTICE);
     replica_classify(&reader, &one);
     return one;
@@ -405,8 +411,8 @@ clone_drain_check(const struct reader *reader, const mu_replications *list,
             place->role < MU_ROLE_STARTED || (one && one->host == node)) {
             continue;
         }
-        placed++;
-        current += one && one->is_current;
+        placed += !one || !one->is_async_only;
+        current += one && one->is_current && !one->is_async_only;
         has_successor |= one && one->has_data && (one->is_promoted || one->is_current);
         if (obstacle) {
             cause = mu_text_make(reader->arena, "on node \"%s\", %s", one->node, obstacle);

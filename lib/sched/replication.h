@@ -37,12 +37,15 @@ struct mu_replication {
     int64_t lag_bytes;   /* Negative: unknown. */
     int64_t progress;    /* In percent; negative: unknown. */
     uint32_t required;   /* Standbys without which a primary acknowledges no write. */
+    uint32_t quorum;     /* Standbys without which none can replace this primary. */
+    const char *loss;    /* What no standby of this primary has, or null. */
     const char *problem; /* Or null. */
     const char *notice;  /* Or null. */
     bool is_promoted;
     bool is_promotable; /* Its promotion score is positive, and linbit.h has no objection. */
     bool has_data;      /* Its own copy could serve without the other instances. */
     bool is_current;    /* The state is primary if it is promoted, and else sync or async. */
+    bool is_async_only; /* It is current, but is never awaited or promoted. */
     bool is_healthy;    /* It is current, and has no problem. */
     bool is_rejoining;  /* A standby that is expected to become current by itself. */
     bool is_copying;    /* It is rejoining by a copy or a rewind. */

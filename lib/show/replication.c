@@ -21,12 +21,12 @@ json_t *
 mu_show_replication(const struct mu_replication *replica, struct mu_arena *arena)
 {
     return json_pack(
-        "{s:s, s:o, s:o, s:b, s:b, s:b, s:s?, s:s?, s:s}", "state",
+        "{s:s, s:o, s:o, s:b, s:b, s:b, s:s?, s:s?, s:s*, s:s}", "state",
         mu_replication_state_name(replica->state), "lag_bytes", number_to_json(replica->lag_bytes),
         "progress", number_to_json(replica->progress), "promotable", replica->is_promotable,
         "healthy", replica->is_healthy, "rejoining", replica->is_rejoining, "problem",
-        text_clean(replica->problem, arena), "notice", text_clean(replica->notice, arena), "text",
-        mu_replication_describe(arena, replica));
+        text_clean(replica->problem, arena), "notice", text_clean(replica->notice, arena), "loss",
+        text_clean(replica->loss, arena), "text", mu_replication_describe(arena, replica));
 }
 
 static struct mu_diagnostic *
@@ -78,6 +78,11 @@ mu_show_replication_problems(const struct mu_snapshot *snapshot, const struct mu
         if (one->problem) {
             problem_add(&list, one, MU_REPLICATION_MARK_PROBLEM, one->problem)->severity =
                 MU_SEVERITY_WARNING;
+        }
+        if (one->loss && one->is_promoted) {
+            problem_add(&list, one, MU_REPLICATION_MARK_LOSS,
+                        mu_text_make(arena, "a switchover or failover leaves behind %s", one->loss))
+                ->severity = MU_SEVERITY_NOTICE;
         }
         if (one->notice) {
             problem_add(&list, one, MU_REPLICATION_MARK_NOTICE, one->notice)->severity =

@@ -961,25 +961,35 @@ lost_text(struct trial *trial, uint32_t primitive)
     return audit_reason(trial, primitive);
 }
 
-/* Returns whether fewer current standbys remain than the primary requires. */
-static bool
-lacks_standbys(const struct trial *trial, uint32_t primitive)
+/* Returns why the standbys that remain are too few, or null. */
+static const char *
+standbys_fault(const struct trial *trial, uint32_t primitive)
 {
     const mu_replications replicas =
         mu_replication_list(trial->arena, trial->audit->snapshot, trial->audit->plan);
     const struct mu_replication *strict =
         MU_FIND(one, replicas.items, replicas.count,
                 one->place->primitive == primitive && one->required > 0);
+    const struct mu_replication *lost =
+        MU_FIND(one, replicas.items, replicas.count,
+                one->place->primitive == primitive && one->is_promoted && one->quorum > 0);
     uint32_t count = 0;
 
-    for (uint32_t i = 0; strict && i < trial->plan->after_count; i++) {
+    for (uint32_t i = 0; (strict || lost) && i < trial->plan->after_count; i++) {
         const struct mu_plan_placement *place = &trial->plan->after[i];
         const struct mu_replication *one = mu_replication_find(&replicas, primitive, place->node);
 
-        count += place->primitive == primitive && one && one->is_promotable &&
-                 is_up(trial->snapshot, trial->plan, place);
+        if (place->primitive == primitive && one && one->is_promotable &&
+            is_up(trial->snapshot, trial->plan, place)) {
+            lost = one == lost ? NULL : lost;
+            count++;
+        }
     }
-    return strict && count <= strict->required;
+    if (strict && count <= strict->required) {
+        return "the primary has too few standbys to acknowledge writes";
+    }
+    return lost && count < lost->quorum ? "too few standbys remain to confirm the last commits"
+                                        : NULL;
 }
 
 static bool
@@ -1005,9 +1015,8 @@ part_compare(struct trial *trial, uint32_t primitive)
     } else if (old->promoted[primitive] > 0 &&
                trial->tally.promoted[primitive] == 0) {
         loss_add(trial, MU_AUDIT_LOST, primitive, "no instance is promoted");
-    } else if (has < had && old->promoted[primitive] > 0 && lacks_standbys(trial, primitive)) {
-        loss_add(trial, MU_AUDIT_LOST, primitive,
-                 "the primary has too few standbys to acknowledge writes");
+    } else if (has < had && old->promoted[primitive] > 0 && standbys_fault(trial, primitive)) {
+        loss_add(trial, MU_AUDIT_LOST, primitive, standbys_fault(trial, primitive));
     } else if (has < had && old->promoted[primitive] > 0 && lacks_data(trial, primitive)) {
         loss_add(trial, MU_AUDIT_LOST, primitive, "no current copy of its data remains");
     } else if (has < had) {
