@@ -12,7 +12,7 @@
 #include "sys/atomic_file.h"
 #include "sys/file_io.h"
 
-enum { FILE_SIZE_MAX = 1 << 20, WAIT_SLICE_MS = 200 };
+enum { FILE_SIZE_MAX = 1 << 20, WAIT_SLICE_MS = 50 };
 
 bool
 mu_pg_fail(struct mu_pg_agent *agent, const char *format, ...)

@@ -233,6 +233,7 @@ primary_update(struct mu_pg_agent *agent, const char **row, struct mu_pg_mark *m
         }
         *mark = (struct mu_pg_mark){0};
     }
+    mu_pg_queue_check_progress(agent, &archiver);
     mu_pg_queue_unblock(agent, &archiver);
     return mark_advance(agent, mark,
                         mark_make(agent, facts->server.timeline, facts->server.position)) &&
@@ -297,6 +298,7 @@ backlog_update(struct mu_pg_agent *agent, const char **row)
     bool is_kept;
 
     if (is_off || source == MU_PG_BACKLOG_OFF) {
+        agent->hazards[MU_PG_TOPIC_ARCHIVE].problem.text[0] = '\0';
         mu_pg_queue_clear_spool(agent, NULL);
         if (slot_drop(agent, row) && mark_save(agent, &(struct mu_pg_mark){0}) && is_off) {
             archive.off_pid = agent->postmaster.pid;
@@ -412,23 +414,23 @@ mu_pg_archive_has_successor(struct mu_pg_agent *agent, int64_t deadline_ms)
 
 /* After SIGTERM, the archiver completes its command and starts no other. A command that is killed
  * instead can leave half a file in the archive. */
-void
+bool
 mu_pg_archive_pause(struct mu_pg_agent *agent, int64_t timeout_ms)
 {
     const int64_t deadline_ms = mu_clock_now().ms + timeout_ms;
 
-    for (int64_t left_ms; (left_ms = deadline_ms - mu_clock_now().ms) > 0;) {
-        const struct mu_pg_rows rows =
-            mu_pg_sql_query(agent, &agent->sql, left_ms,
-                            "SELECT pid FROM pg_stat_activity WHERE backend_type = 'archiver'"
-                            " AND wait_event IS DISTINCT FROM 'ArchiverMain'");
+    while (mu_clock_now().ms < deadline_ms) {
+        const struct mu_pg_rows rows = mu_pg_sql_query(
+            agent, &agent->sql, timeout_ms,
+            "SELECT pid, wait_event = 'ArchiverMain' FROM pg_stat_activity WHERE backend_type = 'archiver'");
         const pid_t pid = rows.count > 0 ? (pid_t)strtol(rows.items[0][0], NULL, 10) : 0;
 
-        if (pid <= 0 || kill(pid, SIGTERM) < 0) {
-            return;
+        if (pid <= 0 || kill(pid, SIGTERM) < 0 || *rows.items[0][1] == 't') {
+            return rows.items;
         }
         (void)poll(NULL, 0, COMMAND_POLL_MS);
     }
+    return false;
 }
 
 void

@@ -104,8 +104,24 @@ mu_pg_cluster_publish(struct mu_pg_agent *agent, const struct mu_pg_summary *sum
            mu_pg_cluster_set(agent, "readable", summary->readable) &&
            lag_publish(agent, summary->lag) &&
            mu_pg_cluster_set(agent, "replication-required", summary->required) &&
+           mu_pg_cluster_set(agent, "replication-quorum", summary->quorum) &&
+           mu_pg_cluster_set(agent, "replication-loss", summary->loss) &&
            mu_pg_cluster_set(agent, "replication-problem", summary->problem) &&
            mu_pg_cluster_set(agent, "replication-notice", summary->notice) &&
            mu_pg_cluster_set(agent, "replication-progress", summary->progress) &&
            mu_pg_cluster_set(agent, "replication-state", summary->state);
+}
+
+void
+mu_pg_cluster_publish_state(struct mu_pg_agent *agent, enum mu_pg_phase phase, const char *state)
+{
+    const struct mu_pg_record *stored = &agent->facts.local.stored;
+    const bool is_loaded = mu_pg_load_local(agent);
+
+    (void)mu_pg_cluster_publish(
+        agent, &(struct mu_pg_summary){.report = {.phase = is_loaded ? phase : MU_PG_PHASE_ABSENT,
+                                                  .term = stored->term,
+                                                  .serial = stored->serial},
+                                       .score = state ? MU_PG_SCORE_NEVER : NULL,
+                                       .state = state});
 }

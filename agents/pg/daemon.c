@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "agents/pg/agent.h"
+#include "agents/pg/turn.h"
 #include "base/value.h"
 #include "doc/doc.h"
 
@@ -195,7 +196,7 @@ status_read(struct mu_pg_agent *agent)
 }
 
 static bool
-is_stopping(const struct mu_doc_element *primitive)
+has_target_role(const struct mu_doc_element *primitive, const char *wanted)
 {
     const struct mu_doc_element *clone = mu_doc_parent(primitive);
 
@@ -203,7 +204,7 @@ is_stopping(const struct mu_doc_element *primitive)
         const char *role = mu_doc_get(one, "value");
 
         if (role && mu_text_equal_or_null(mu_doc_get(one, "name"), "target-role") &&
-            (strcasecmp(role, "Stopped") == 0 || strcasecmp(role, "Unpromoted") == 0)) {
+            strcasecmp(role, wanted) == 0) {
             return true;
         }
     }
@@ -225,7 +226,9 @@ record_read(struct mu_pg_agent *agent)
     }
     primitive = mu_doc_find(mu_doc_root(doc), agent->id);
     agent->is_deleted = !primitive;
-    agent->view.is_stopping = !primitive || is_stopping(primitive);
+    agent->view.is_read_only = primitive && has_target_role(primitive, "Unpromoted");
+    agent->view.is_stopping =
+        !primitive || agent->view.is_read_only || has_target_role(primitive, "Stopped");
     mu_pg_decode(agent->arena, &agent->names, MU_PG_RECORD,
                  mu_doc_get(property_ensure(agent, doc), "value"), &agent->view.record);
     mu_doc_free(doc);
@@ -238,7 +241,7 @@ reports_read(struct mu_pg_agent *agent)
     struct mu_pg_cluster_facts *cluster = &agent->view;
     const struct muster_value *one;
 
-    cluster->known = cluster->online = 0;
+    cluster->known = cluster->online = cluster->promotable = cluster->forced = 0;
     cluster->mark = (struct mu_pg_mark){0};
     for (size_t i = 0; (one = item_get(agent->nodes, "nodes", i)); i++) {
         const char *name = muster_text(one, "name");
@@ -256,6 +259,12 @@ reports_read(struct mu_pg_agent *agent)
         cluster->known |= node;
         if (node && muster_is_true(one, "member")) {
             cluster->online |= node;
+            cluster->promotable |=
+                mu_value_number(attribute_get(agent, one, "master"), 0) > 0 ? node : 0;
+            cluster->forced |=
+                mu_value_bool(attribute_get(agent, one, "force-promote"), false) ? node : 0;
+            cluster->turns[__builtin_ctzll(node)] =
+                mu_pg_turn_parse(attribute_get(agent, one, "replication-restart"));
             mu_pg_decode(agent->arena, &agent->names, MU_PG_REPORT, report,
                          &cluster->reports[__builtin_ctzll(node)]);
         }

@@ -18,7 +18,7 @@
 #include "sys/nss.h"
 #include "sys/privilege.h"
 
-enum { VERSION_MIN = 15, DEFAULT_TIMEOUT_MS = 20000, PING_PAUSE_MS = 20 };
+enum { VERSION_MIN = 15, DEFAULT_TIMEOUT_MS = 20000, PING_PAUSE_MS = 20, RECHECK_MS = 1000 };
 
 static struct {
     int64_t timeout_ms;
@@ -43,29 +43,24 @@ supervisor_launch(struct mu_pg_agent *agent)
            mu_pg_supervisor_start(agent);
 }
 
-static void
-state_publish(struct mu_pg_agent *agent, enum mu_pg_phase phase, const char *state)
-{
-    const struct mu_pg_record *stored = &agent->facts.local.stored;
-    const bool is_loaded = mu_pg_load_local(agent);
-
-    (void)mu_pg_cluster_publish(
-        agent, &(struct mu_pg_summary){.report = {.phase = is_loaded ? phase : MU_PG_PHASE_ABSENT,
-                                                  .term = stored->term,
-                                                  .serial = stored->serial},
-                                       .score = state ? MU_PG_SCORE_NEVER : NULL,
-                                       .state = state});
-}
-
-/* A server that has no free connection, or rejects the user, still responds. */
+/* A server that has no free connection, or rejects the user, still responds. One that has lost its
+ * files or its shared memory does not. */
 static bool
 is_responding(struct mu_pg_agent *agent, int64_t timeout_ms)
 {
     const int64_t deadline_ms = mu_clock_now().ms + timeout_ms;
+    PGconn *connection =
+        agent->postmaster.pid > 0
+            ? mu_pg_sql_connect_until(agent, mu_pg_sql_make_local_conninfo(agent), deadline_ms)
+            : NULL;
 
+    if (connection || agent->has_system_error) {
+        PQfinish(connection);
+        return !agent->has_system_error;
+    }
     /* While the backlog of the socket is full, a connection fails at once. */
-    for (int64_t left_ms = timeout_ms; left_ms > 0 && agent->postmaster.pid > 0;
-         left_ms = deadline_ms - mu_clock_now().ms) {
+    for (int64_t left_ms;
+         (left_ms = deadline_ms - mu_clock_now().ms) > 0 && agent->postmaster.pid > 0;) {
         const PGPing result =
             PQping(mu_text_make(agent->arena, "%s connect_timeout=%" PRId64,
                                 mu_pg_sql_make_local_conninfo(agent), left_ms / 1000 + 1));
@@ -137,7 +132,8 @@ start(struct mu_pg_agent *agent)
          !mu_pg_process_stop_server(agent, operation.timeout_ms / 2))) {
         return error_report(agent, OCF_ERR_GENERIC);
     }
-    state_publish(agent, MU_PG_PHASE_STARTING, "starting");
+    mu_pg_server_allow_reload(agent);
+    mu_pg_cluster_publish_state(agent, MU_PG_PHASE_STARTING, "starting");
     return supervisor_launch(agent) ? OCF_SUCCESS : error_report(agent, OCF_ERR_GENERIC);
 }
 
@@ -147,7 +143,7 @@ reload(struct mu_pg_agent *agent)
     return supervisor_launch(agent) ? OCF_SUCCESS : error_report(agent, OCF_ERR_GENERIC);
 }
 
-/* Returns how long a shutdown may take. A frozen server gets no time. */
+/* Returns how long a shutdown may take. A frozen server gets no time, and counts as hung. */
 static int64_t
 grace_choose(struct mu_pg_agent *agent)
 {
@@ -155,25 +151,33 @@ grace_choose(struct mu_pg_agent *agent)
 
     mu_pg_set_flag(agent, "unresponsive", false);
     mu_pg_process_find_postmaster(agent);
-    return agent->postmaster.is_ready &&
-                   (has_failed || !is_responding(agent, operation.timeout_ms / 12))
-               ? 0
-               : operation.timeout_ms / 2;
+    agent->is_abandoning = mu_pg_has_file(agent, agent->run_directory, "hung") ||
+                           (agent->postmaster.is_ready &&
+                            (has_failed || !is_responding(agent, operation.timeout_ms / 12)));
+    mu_pg_set_flag(agent, "hung", agent->is_abandoning);
+    return agent->is_abandoning ? 0 : operation.timeout_ms / 2;
 }
 
 static int
 stop(struct mu_pg_agent *agent)
 {
+    const int64_t grace_ms = grace_choose(agent);
+
     if (!mu_pg_supervisor_stop(agent)) {
         return error_report(agent, OCF_ERR_GENERIC);
     }
     /* First, so that the primary stops waiting for this standby. */
-    state_publish(agent, MU_PG_PHASE_ABSENT, NULL);
-    agent->skips_backlog = agent->reply.is_connected && mu_pg_archive_has_successor(agent, 0);
-    if (!is_foreign_server(agent) && !mu_pg_process_stop_server(agent, grace_choose(agent))) {
+    mu_pg_cluster_publish_state(agent, MU_PG_PHASE_ABSENT, NULL);
+    if (agent->reply.is_connected && mu_pg_cluster_read(agent)) {
+        mu_pg_restart_abandon(agent, "the instance was stopped");
+        agent->skips_backlog = !agent->is_abandoning && mu_pg_archive_has_successor(agent, 0);
+    }
+    if (!is_foreign_server(agent) && !mu_pg_process_stop_server(agent, grace_ms)) {
         return error_report(agent, OCF_ERR_GENERIC);
     }
-    mu_pg_server_raise_floor(agent);
+    if (!agent->is_abandoning) {
+        mu_pg_server_raise_floor(agent);
+    }
     return OCF_SUCCESS;
 }
 
@@ -186,7 +190,7 @@ promote(struct mu_pg_agent *agent)
         return OCF_SUCCESS;
     }
     (void)error_report(agent, OCF_ERR_GENERIC);
-    state_publish(agent, MU_PG_PHASE_UNAVAILABLE, "failed");
+    mu_pg_cluster_publish_state(agent, MU_PG_PHASE_UNAVAILABLE, "failed");
     return OCF_ERR_GENERIC;
 }
 
@@ -194,23 +198,26 @@ static int
 demote(struct mu_pg_agent *agent)
 {
     const int64_t grace_ms = grace_choose(agent);
-    const int64_t deadline_ms = mu_clock_now().ms + operation.timeout_ms / 4;
+    bool is_archiving;
 
-    /* Clients are still served during this checkpoint, which shortens that of the shutdown. */
     if (grace_ms > 0 && agent->postmaster.is_ready) {
-        agent->sql = mu_pg_sql_connect(agent, mu_pg_sql_make_local_conninfo(agent), "");
-        (void)mu_pg_sql_query(agent, &agent->sql, operation.timeout_ms / 4, "CHECKPOINT");
-        agent->skips_backlog = mu_pg_archive_has_successor(agent, deadline_ms);
+        mu_pg_shutdown_prepare(agent, operation.timeout_ms / 4, true);
     }
-    if (agent->skips_backlog) {
-        mu_pg_archive_pause(agent, operation.timeout_ms / 24);
-    }
-    if (!mu_pg_supervisor_stop(agent) || !mu_pg_process_stop_server(agent, grace_ms)) {
+    is_archiving = !agent->skips_backlog;
+    if (!mu_pg_supervisor_stop(agent)) {
         return error_report(agent, OCF_ERR_GENERIC);
     }
-    agent->skips_backlog = false;
-    mu_pg_archive_publish_last_mark(agent);
-    state_publish(agent, MU_PG_PHASE_STARTING, "starting");
+    if (!is_archiving) {
+        mu_pg_archive_publish_last_mark(agent);
+    }
+    if (!mu_pg_process_stop_server(agent, grace_ms)) {
+        return error_report(agent, OCF_ERR_GENERIC);
+    }
+    if (is_archiving && !agent->is_abandoning) {
+        mu_pg_archive_publish_last_mark(agent);
+    }
+    agent->is_demoted = true;
+    mu_pg_cluster_publish_state(agent, MU_PG_PHASE_STARTING, "starting");
     return supervisor_launch(agent) ? OCF_SUCCESS : error_report(agent, OCF_ERR_GENERIC);
 }
 
@@ -225,21 +232,56 @@ failure_find(struct mu_pg_agent *agent)
     if (!is_expected) {
         return NULL;
     }
-    is_served = is_responding(agent, operation.timeout_ms * 6 / 10);
+    is_served = is_responding(agent, operation.timeout_ms * 7 / 10);
     /* The supervisor removes the flag before it stops the server. */
     is_served = is_served || !mu_pg_has_file(agent, agent->run_directory, "expected");
     mu_pg_set_flag(agent, "unresponsive", !is_served);
     return is_served ? NULL : agent->postmaster.pid > 0 ? "accepts no connections" : "has exited";
 }
 
+/* Returns whether the primary should be replaced. Without a successor, waiting is better. */
+static bool
+storage_check(struct mu_pg_agent *agent)
+{
+    const bool is_writable = !mu_pg_has_file(agent, agent->params.pgdata, "standby.signal") &&
+                             (mu_pg_has_file(agent, agent->run_directory, "expected") ||
+                              mu_pg_has_file(agent, agent->run_directory, "restarting"));
+    int64_t stall_ms = mu_pg_storage_get_stall_ms(agent);
+
+    if (stall_ms >= MU_PG_HUNG_MS) { /* The whole machine might have been paused. */
+        (void)poll(NULL, 0, RECHECK_MS);
+        stall_ms = mu_pg_storage_get_stall_ms(agent);
+    }
+    mu_pg_set_flag(agent, "hung", stall_ms >= MU_PG_HUNG_MS);
+    if (stall_ms < MU_PG_HUNG_MS || !mu_pg_cluster_read(agent)) {
+        return false;
+    }
+    (void)mu_pg_cluster_set(agent, "replication-problem", MU_PG_HUNG_TEXT);
+    (void)mu_pg_cluster_set(agent, "replication-state", is_writable ? "blocked" : "failed");
+    if (!is_writable) {
+        (void)mu_pg_cluster_set(agent, "master", MU_PG_SCORE_NEVER);
+    }
+    return is_writable && stall_ms >= agent->params.storage_timeout_ms &&
+           __builtin_popcountll(agent->view.promotable & ~agent->facts.self) >
+               agent->view.record.is_quorum;
+}
+
 static int
 monitor(struct mu_pg_agent *agent)
 {
-    const bool is_foreign = is_foreign_server(agent);
-    const char *failure = is_foreign ? NULL : failure_find(agent);
+    const bool was_restarting = mu_pg_has_file(agent, agent->run_directory, "restarting");
     const bool is_supervised = mu_pg_supervisor_is_alive(agent);
+    const bool is_hung = is_supervised && storage_check(agent);
+    const bool is_foreign = !is_hung && is_foreign_server(agent);
+    const char *failure = is_hung      ? "commits nothing, because its storage hangs"
+                          : is_foreign ? NULL
+                                       : failure_find(agent);
     const bool is_writable = !mu_pg_has_file(agent, agent->params.pgdata, "standby.signal");
 
+    if (is_supervised && !is_hung &&
+        (was_restarting || mu_pg_has_file(agent, agent->run_directory, "restarting"))) {
+        return OCF_PROMOTED;
+    }
     if (failure) {
         (void)mu_pg_cluster_set(agent, "master", MU_PG_SCORE_NEVER);
         return exit_reason_print(is_writable ? OCF_FAILED_PROMOTED : OCF_ERR_GENERIC,
@@ -307,6 +349,9 @@ environment_read(struct mu_pg_agent *agent, struct mu_arena *arena)
     }
     agent->facts.settings = agent->params.settings;
     agent->facts.self = mu_pg_names_add(&agent->names, agent->node);
+    for (char *rest = mu_arena_strdup(arena, agent->params.async_nodes); rest;) {
+        agent->facts.settings.async_nodes |= mu_pg_names_add(&agent->names, strsep(&rest, " ,"));
+    }
 }
 
 /* The server must not inherit the password, and the output of the tools must be in English. */

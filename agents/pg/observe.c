@@ -19,10 +19,16 @@ enum {
     LAG,
     PAUSED,
     WAITING,
-    RECEIVER
+    RECEIVER,
+    STARTUP,
+    CONFLICT,
+    FLUSHING,
+    UNCONFIGURED,
+    HAS_RECEIVED,
+    HAS_LOGICAL,
 };
 enum { WARM_STALLED_MS = 20000 }; /* Above the limit of the policy. */
-enum { SLOT, INVALID, RETAINED, APPLICATION, STREAMING, PRIORITY, FLUSHED };
+enum { SLOT, INVALID, RETAINED, APPLICATION, STREAMING, PRIORITY, FLUSHED, DELAY };
 
 /* Prepared once, because planning would cost more than the execution. */
 static const char statements[] =
@@ -34,13 +40,23 @@ static const char statements[] =
     " greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) - '0/0',"
     " (SELECT greatest(latest_end_lsn - pg_last_wal_replay_lsn(), 0) FROM pg_stat_wal_receiver"
     "  WHERE status = 'streaming'),"
-    " CASE WHEN r THEN pg_is_wal_replay_paused() END, waits, receives"
+    " CASE WHEN r THEN pg_is_wal_replay_paused() END, waits, receiver, startup, conflict,"
+    " flushes AND NOT r, current_setting('primary_conninfo') = '', pg_last_wal_receive_lsn() IS NOT NULL,"
+    " EXISTS (SELECT FROM pg_get_replication_slots() WHERE slot_type = 'logical')"
     " FROM pg_is_in_recovery() r, pg_control_checkpoint(),"
     " (SELECT bool_or(wait_event = 'RecoveryRetrieveRetryInterval') waits,"
-    "  bool_or(backend_type = 'walreceiver') receives FROM pg_stat_get_activity(NULL)) a;"
-    "PREPARE slots AS SELECT slot_name, restart_lsn IS NULL OR wal_status = 'lost',"
+    "  min(pid) FILTER (WHERE backend_type = 'walreceiver') receiver,"
+    "  min(pid) FILTER (WHERE backend_type = 'startup') startup,"
+    "  bool_or(backend_type = 'startup' AND (wait_event_type IN ('Lock', 'BufferPin')"
+    "   OR wait_event LIKE 'RecoveryConflict%')) conflict,"
+    "  bool_or(lower(wait_event) IN ('walsync', 'walwrite', 'walinitsync', 'walinitwrite')) flushes"
+    "  FROM pg_stat_get_activity(NULL)) a;"
+    "PREPARE slots AS SELECT slot_name, restart_lsn IS NULL OR wal_status = 'lost'"
+    /* The last feedback of an absent standby must not hold back VACUUM for ever. */
+    "  OR (NOT active AND age(xmin) > 10000000),"
     " greatest((SELECT redo_lsn FROM pg_control_checkpoint()) - restart_lsn, 0),"
-    " application_name, state = 'streaming', sync_priority, flush_lsn - '0/0'"
+    " application_name, state = 'streaming', sync_priority, flush_lsn - '0/0',"
+    " 1000 * extract(epoch FROM flush_lag)"
     " FROM pg_replication_slots LEFT JOIN pg_stat_replication ON pid = active_pid"
     " WHERE " MU_PG_OWN_SLOT;
 
@@ -70,7 +86,6 @@ slots_note(struct mu_pg_agent *agent, struct mu_pg_rows rows)
         const char *node = agent->names.items[i];
         const char *slot = mu_pg_syntax_make_slot(agent->arena, node, facts->cluster.record.term);
         const char **row = slot_find(rows, slot);
-        const unsigned char *place = memchr(list->order, (int)i, list->count);
         const bool is_sender = row && mu_text_equal(row[APPLICATION], node);
         struct mu_pg_peer *peer = &agent->peers[i];
 
@@ -78,10 +93,11 @@ slots_note(struct mu_pg_agent *agent, struct mu_pg_rows rows)
         peer->is_slot_invalid = row && *row[INVALID] == 't';
         peer->retained = row ? number_parse(row[RETAINED]) : 0;
         peer->flushed = is_sender ? number_parse(row[FLUSHED]) : 0;
+        peer->delay_ms = is_sender ? (int64_t)number_parse(row[DELAY]) : 0;
         peer->is_connected = peer->flushed > 0;
         peer->is_streaming = row && peer->is_connected && *row[STREAMING] == 't';
-        is_applied &= !is_sender || number_parse(row[PRIORITY]) ==
-                                        (place ? (uint64_t)(place - list->order) + 1 : 0);
+        is_applied &=
+            !is_sender || number_parse(row[PRIORITY]) == mu_pg_syntax_get_priority(list, i);
     }
     facts->server.has_old_slots = __builtin_popcountll(facts->server.slots) < rows.count;
     return is_applied;
@@ -107,6 +123,36 @@ timeline_read(struct mu_pg_agent *agent, uint64_t position)
     return agent->timeline != 0;
 }
 
+/* A standby starts to receive only when it has replayed all its own WAL. */
+static void
+replay_note(struct mu_pg_agent *agent, const char **row)
+{
+    struct mu_pg_server_facts *server = &agent->facts.server;
+    const int64_t now_ms = mu_clock_now().ms;
+
+    agent->startup_pid = (pid_t)number_parse(row[STARTUP]);
+    agent->receiver_pid = (pid_t)number_parse(row[RECEIVER]);
+    server->is_paused = *row[PAUSED] == 't';
+    server->has_conflict = *row[CONFLICT] == 't';
+    server->is_replayed = *row[WAITING] == 't' && !agent->receiver_pid;
+    server->is_detached = !server->followed_term && *row[UNCONFIGURED] == 't' &&
+                          !agent->receiver_pid &&
+                          (server->is_replayed || *row[HAS_RECEIVED] == 't');
+    if (server->position >= agent->unreplayed || server->received < agent->unreplayed ||
+        server->is_replayed) {
+        agent->replayed_after_ms =
+            server->received - server->position > agent->params.settings.max_lag &&
+                    agent->unreplayed_ms && !server->is_replayed
+                ? now_ms - agent->unreplayed_ms
+                : 0;
+        agent->unreplayed = server->received;
+        agent->unreplayed_ms = now_ms;
+    }
+    server->replay_delay_ms = now_ms - agent->unreplayed_ms > agent->replayed_after_ms
+                                  ? now_ms - agent->unreplayed_ms
+                                  : agent->replayed_after_ms;
+}
+
 static void
 row_note(struct mu_pg_agent *agent, const char **row)
 {
@@ -122,11 +168,12 @@ row_note(struct mu_pg_agent *agent, const char **row)
     server->received = number_parse(row[RECEIVED]);
     server->lag = number_parse(row[LAG]);
     server->is_streaming = *row[LAG];
-    server->is_paused = *row[PAUSED] == 't';
-    server->is_replayed = *row[WAITING] == 't' && *row[RECEIVER] != 't';
+    agent->awaits_flush = *row[FLUSHING] == 't';
+    agent->has_logical_slots = *row[HAS_LOGICAL] == 't';
+    replay_note(agent, row);
     if (!mu_text_equal(row[NAMES],
                        mu_pg_syntax_format_standbys(agent->arena, &agent->names, &agent->standbys,
-                                                    server->awaited))) {
+                                                    server->awaited, server->is_quorum))) {
         server->is_applied = false;
         (void)mu_pg_fail(agent, "the server does not reload its configuration; see %s",
                          agent->params.logfile);
@@ -147,10 +194,20 @@ server_query(struct mu_pg_agent *agent)
     if (!agent->sql) {
         agent->timeline = 0;
         agent->sql = mu_pg_sql_connect(agent, mu_pg_sql_make_local_conninfo(agent), "");
-        (void)mu_pg_sql_query(agent, &agent->sql, MU_PG_QUERY_MS, "%s", statements);
+        (void)mu_pg_sql_query(agent, &agent->sql, MU_PG_QUERY_MS, "%s; PREPARE digest AS %s",
+                              statements, mu_pg_logical_get_digest_query(agent));
     }
     slots = mu_pg_sql_query(agent, &agent->sql, MU_PG_QUERY_MS, "EXECUTE slots");
     rows = mu_pg_sql_query(agent, &agent->sql, MU_PG_QUERY_MS, "EXECUTE server");
+    if (rows.count > 0 && *rows.items[0][HAS_LOGICAL] == 't') {
+        const struct mu_pg_rows digest =
+            mu_pg_sql_query(agent, &agent->sql, MU_PG_QUERY_MS, "EXECUTE digest");
+
+        if (digest.count == 0) {
+            return;
+        }
+        agent->facts.server.failover_slots = number_parse(digest.items[0][0]);
+    }
     if (rows.count > 0 &&
         (*rows.items[0][TIMELINE] || timeline_read(agent, number_parse(rows.items[0][POSITION])))) {
         agent->facts.server.is_applied = slots_note(agent, slots);
@@ -177,6 +234,28 @@ checkpoint_poll(struct mu_pg_agent *agent)
     mu_pg_sql_close(&agent->checkpoint);
 }
 
+static void
+source_connect(struct mu_pg_agent *agent)
+{
+    if (!agent->source) {
+        /* A WAL sender does not count against max_connections. */
+        agent->source = mu_pg_sql_connect(
+            agent, mu_pg_server_make_conninfo(agent),
+            "replication=database options='-csearch_path=pg_catalog -cstatement_timeout=0 -cjit=off'");
+    }
+}
+
+/* Commits wait for this standby after the promotion, so it logs in meanwhile. */
+static bool
+is_source_promoting(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+
+    return (record->primary & mu_pg_policy_select_nodes(facts, MU_PG_PHASE_STANDBY)) &&
+           !record->ballot && facts->cluster.reports[__builtin_ctzll(record->primary)].port &&
+           facts->server.is_detached && facts->local.term < record->term && !facts->is_promoting;
+}
+
 /* The node's slot proves that the server is the primary of the record's term. */
 static void
 source_query(struct mu_pg_agent *agent)
@@ -186,12 +265,7 @@ source_query(struct mu_pg_agent *agent)
     struct mu_pg_rows rows;
     const char **row;
 
-    if (!agent->source) {
-        /* A WAL sender does not count against max_connections. */
-        agent->source = mu_pg_sql_connect(
-            agent, conninfo,
-            "replication=database options='-csearch_path=pg_catalog -cstatement_timeout=0 -cjit=off'");
-    }
+    source_connect(agent);
     rows = mu_pg_sql_query(
         agent, &agent->source, MU_PG_QUERY_MS,
         "SELECT active, pg_current_wal_flush_lsn() - '0/0', t, timeline_id,"
@@ -222,12 +296,14 @@ source_query(struct mu_pg_agent *agent)
         }
         PQfinish(connection);
     }
+    agent->source_history = row[4];
+    agent->source_timeline = strtoull(row[2], NULL, 16);
     facts->source = (struct mu_pg_source_facts){
         .is_reachable = true,
         .is_slot_active = *row[0] == 't',
         .position = number_parse(row[1]),
-        .is_checkpointed = strtoull(row[2], NULL, 16) == number_parse(row[3]),
-        .fork = strtoull(row[2], NULL, 16) == facts->server.timeline
+        .is_checkpointed = agent->source_timeline == number_parse(row[3]),
+        .fork = agent->source_timeline == facts->server.timeline
                     ? number_parse(row[1])
                     : mu_pg_syntax_find_fork(row[4], facts->server.timeline)};
 }
@@ -267,7 +343,9 @@ mu_pg_observe(struct mu_pg_agent *agent)
     memset((char *)server + kept, 0, sizeof(*server) - kept);
     facts->source = (struct mu_pg_source_facts){0};
     facts->peers = (struct mu_pg_peer_facts){0};
-    facts->wall_s = (uint64_t)mu_clock_wall_ms() / 1000;
+    facts->nonce = (uint64_t)mu_clock_wall_ms();
+    facts->wall_s = facts->nonce / 1000;
+    facts->is_demoting = mu_pg_has_file(agent, agent->run_directory, "demoting");
     if (!mu_pg_cluster_read(agent)) {
         return false;
     }
@@ -288,8 +366,11 @@ mu_pg_observe(struct mu_pg_agent *agent)
         facts->peers =
             mu_pg_peers_evaluate(agent->peers, facts, agent->free_bytes, mu_clock_now().ms);
     }
-    if (mu_pg_policy_has_source(facts) && !server->is_streaming && !facts->is_promoting) {
+    if (mu_pg_policy_has_source(facts) && !server->is_streaming && !facts->is_promoting &&
+        !facts->cluster.record.ballot) {
         source_query(agent);
+    } else if (is_source_promoting(facts)) {
+        source_connect(agent);
     } else {
         mu_pg_sql_close(&agent->source);
     }
@@ -297,5 +378,6 @@ mu_pg_observe(struct mu_pg_agent *agent)
     server->needs_restart = agent->postmaster.is_warm_standby
                                 ? facts->cluster.record.primary != facts->self
                                 : server->is_paused && mu_pg_start_needs_higher_limits(agent);
-    return agent->view.record.term == facts->cluster.record.term;
+    return agent->view.record.term == facts->cluster.record.term &&
+           agent->view.record.ballot == facts->cluster.record.ballot;
 }

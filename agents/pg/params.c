@@ -19,6 +19,8 @@ enum {
     MAX_LAG,
     MAX_SLOT_SIZE,
     STANDBY_TIMEOUT,
+    STORAGE_TIMEOUT,
+    ASYNC_NODES,
     PARAMS_COUNT
 };
 
@@ -28,7 +30,7 @@ static const struct row {
     const char *summary;
     const char *expected;
     const char *type;       /* Null: "string". */
-    const char *options[3]; /* Of a "select"; null-terminated. */
+    const char *options[4]; /* Of a "select"; null-terminated. */
 } rows[PARAMS_COUNT + 1] = {
     [PGDATA] = {"pgdata", NULL, "Data directory", .expected = "an absolute path"},
     [BINDIR] = {"bindir", NULL, "Directory of postgres and pg_rewind",
@@ -42,9 +44,9 @@ static const struct row {
                   .expected = "one line of text"},
     [HOSTS] = {"hosts", "", "Addresses for replication, instead of the node names",
                .expected = "NODE=ADDRESS pairs, separated by spaces"},
-    [MODE] = {"mode", "sync", "Whether commits wait for the standbys",
-              .expected = "sync or, with without_standby=continue, async", .type = "select",
-              .options = {"sync", "async"}},
+    [MODE] = {"mode", "sync", "For which standbys a commit waits",
+              .expected = "quorum, sync or, with without_standby=continue, async", .type = "select",
+              .options = {"sync", "async", "quorum"}},
     [WITHOUT_STANDBY] = {"without_standby", "continue", "What commits do when no standby is left",
                          .expected = "continue or block", .type = "select",
                          .options = {"continue", "block"}},
@@ -54,6 +56,11 @@ static const struct row {
                        .expected = MU_SIZE_EXPECTED, .type = "size"},
     [STANDBY_TIMEOUT] = {"standby_timeout", "5s", "Time after which a silent standby is lost",
                          .expected = "a duration from 1s to 1h", .type = "duration"},
+    [STORAGE_TIMEOUT] = {"storage_timeout", "30s",
+                         "Time after which a primary with hung storage is replaced",
+                         .expected = "a duration of at least 5s", .type = "duration"},
+    [ASYNC_NODES] = {"async_nodes", "", "Nodes that are never awaited or promoted",
+                     .expected = "node names, separated by spaces or commas"},
 };
 
 static bool
@@ -89,7 +96,7 @@ is_valid(struct mu_arena *arena, char *const *values, int index)
     case HOSTS:
         return are_hosts_valid(arena, text);
     case MODE:
-        return mu_text_equal(text, "sync") ||
+        return mu_text_equal(text, "sync") || mu_text_equal(text, "quorum") ||
                (mu_text_equal(text, "async") && !mu_text_equal(values[WITHOUT_STANDBY], "block"));
     case WITHOUT_STANDBY:
         return mu_text_equal(text, "block") || mu_text_equal(text, "continue");
@@ -98,6 +105,8 @@ is_valid(struct mu_arena *arena, char *const *values, int index)
         return mu_size_parse(text) > 0;
     case STANDBY_TIMEOUT:
         return mu_value_duration_ms(text, 0) >= 1000 && mu_value_duration_ms(text, 0) <= 3600000;
+    case STORAGE_TIMEOUT:
+        return mu_value_duration_ms(text, 0) >= 5000;
     default:
         return index > LOGFILE || *text == '/';
     }
@@ -106,7 +115,7 @@ is_valid(struct mu_arena *arena, char *const *values, int index)
 static const char *
 substitute_choose(char *const *values, int index)
 {
-    if (index == WITHOUT_STANDBY && mu_text_equal(values[MODE], "sync")) {
+    if (index == WITHOUT_STANDBY && !mu_text_equal(values[MODE], "async")) {
         return "block";
     }
     return index == HOSTS ? values[HOSTS] : rows[index].fallback;
@@ -145,7 +154,10 @@ mu_pg_params_read(struct mu_arena *arena, struct mu_pg_params *ret_params, struc
         .user = values[USER],
         .password = values[PASSWORD],
         .hosts = values[HOSTS],
-        .settings = {.is_async = mu_text_equal(values[MODE], "async"),
+        .async_nodes = values[ASYNC_NODES],
+        .storage_timeout_ms = mu_value_duration_ms(values[STORAGE_TIMEOUT], 0),
+        .settings = {.is_quorum = mu_text_equal(values[MODE], "quorum"),
+                     .is_async = mu_text_equal(values[MODE], "async"),
                      .blocks = mu_text_equal(values[WITHOUT_STANDBY], "block"),
                      .max_lag = mu_size_parse(values[MAX_LAG]),
                      .max_slot_size = mu_size_parse(values[MAX_SLOT_SIZE]),
@@ -197,7 +209,7 @@ mu_pg_params_print_metadata(void)
         {.name = "promote", .timeout_s = 300},
         {.name = "demote", .timeout_s = 120},
         {.name = "monitor", .timeout_s = 10, .interval_s = 1, .role = "Promoted"},
-        {.name = "monitor", .timeout_s = 10, .interval_s = 2, .role = "Unpromoted"},
+        {.name = "monitor", .timeout_s = 10, .interval_s = 5, .role = "Unpromoted"},
         {.name = "reload-agent", .timeout_s = 20},
         {.name = "validate-all", .timeout_s = 20},
         {0},

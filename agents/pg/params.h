@@ -9,7 +9,8 @@
 
 /* An unset text is empty. */
 struct mu_pg_params {
-    const char *pgdata, *bindir, *config, *logfile, *user, *password, *hosts;
+    const char *pgdata, *bindir, *config, *logfile, *user, *password, *hosts, *async_nodes;
+    int64_t storage_timeout_ms;
     struct mu_pg_settings settings;
 };
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/pg/policy.h"
 
+#include "agents/pg/quorum.h"
+
 enum { STALLED_MS = 15000, FAILED_STARTS_MAX = 3, SERIAL_GAP = 1000 };
 
 static struct mu_pg_step
@@ -13,6 +15,7 @@ static struct mu_pg_step
 record_store(struct mu_pg_record record)
 {
     record.serial++;
+    record.is_quorum &= (record.holders & ~record.primary) != 0;
     return (struct mu_pg_step){.action = MU_PG_STORE, .record = record};
 }
 
@@ -139,8 +142,31 @@ is_in_doubt(const struct mu_pg_facts *facts)
            !mu_pg_policy_has_source(facts) && mu_pg_policy_select_unconfirmed(facts);
 }
 
-enum mu_pg_obstacle
-mu_pg_policy_find_obstacle(const struct mu_pg_facts *facts)
+/* Data that was chosen by force has no floor. It can be a backup, and needs a new timeline. */
+bool
+mu_pg_policy_can_resume(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_record *record = &facts->cluster.record;
+    const struct mu_pg_server_facts *server = &facts->server;
+    const struct mu_pg_local *local = &facts->local;
+    const uint64_t term = facts->progress.is_resuming ? facts->progress.claimed_term : local->term;
+
+    return server->role == MU_PG_STOPPED && server->is_clean && has_usable_data(facts) &&
+           (record->primary & record->holders & facts->self) && term == record->term &&
+           record->ballot == 0 && server->checkpoint_timeline == record->timeline &&
+           server->checkpoint >= local->floor && (local->floor != 0 || record->copy_term == 0);
+}
+
+bool
+mu_pg_policy_is_intact(const struct mu_pg_facts *facts)
+{
+    return facts->server.role == MU_PG_STANDBY && facts->server.is_responding &&
+           has_usable_data(facts) && facts->local.term > 0 && !has_strayed(facts) &&
+           facts->server.position >= facts->local.floor;
+}
+
+static enum mu_pg_obstacle
+own_obstacle_find(const struct mu_pg_facts *facts)
 {
     const struct mu_pg_record *record = &facts->cluster.record;
     const struct mu_pg_server_facts *server = &facts->server;
@@ -169,6 +195,9 @@ mu_pg_policy_find_obstacle(const struct mu_pg_facts *facts)
     if (!has_usable_data(facts) || facts->local.term == 0) {
         return MU_PG_ALTERED;
     }
+    if (mu_pg_policy_can_resume(facts)) {
+        return MU_PG_ELIGIBLE;
+    }
     if (!server->is_responding && is_stalled(facts) &&
         server->stalled_before < facts->local.floor) {
         return MU_PG_ALTERED;
@@ -184,15 +213,37 @@ mu_pg_policy_find_obstacle(const struct mu_pg_facts *facts)
     return MU_PG_ELIGIBLE;
 }
 
+enum mu_pg_obstacle
+mu_pg_policy_find_obstacle(const struct mu_pg_facts *facts)
+{
+    const enum mu_pg_obstacle obstacle = own_obstacle_find(facts);
+
+    return obstacle == MU_PG_ELIGIBLE && mu_pg_quorum_lacks_voter(facts) ? MU_PG_NO_VOTER
+                                                                         : obstacle;
+}
+
 /* ---- The primary ---- */
 
-/* Returns the nodes without which this server acknowledges no commit. */
+/* Returns the nodes for which this server waits as much as 'record' requires of a holder. */
 static mu_pg_nodes
-covered_select(const struct mu_pg_facts *facts)
+covered_select(const struct mu_pg_facts *facts, const struct mu_pg_record *record)
 {
-    const mu_pg_nodes awaited = facts->server.is_commit_weak ? 0 : facts->server.awaited;
+    const struct mu_pg_server_facts *server = &facts->server;
+    const mu_pg_nodes awaited =
+        server->is_commit_weak || (server->is_quorum && !record->is_quorum) ? 0 : server->awaited;
 
     return awaited & MU_PG_SENTINEL ? ~UINT64_C(0) : awaited | facts->self;
+}
+
+/* A quorum hides a slow standby from commits, but a promotion or a shutdown would wait for it. */
+static mu_pg_nodes
+unwanted_select(const struct mu_pg_facts *facts)
+{
+    const mu_pg_nodes unwanted = facts->peers.lost | facts->settings.async_nodes;
+    const mu_pg_nodes fast = facts->cluster.record.holders & ~unwanted & ~facts->peers.slow &
+                             mu_pg_policy_select_nodes(facts, MU_PG_PHASE_STANDBY);
+
+    return unwanted | (facts->settings.is_quorum && fast ? facts->peers.slow : 0);
 }
 
 /* Returns those of 'standbys' that are worth waiting for. One that is starting is, if it is the
@@ -200,7 +251,7 @@ covered_select(const struct mu_pg_facts *facts)
 static mu_pg_nodes
 standbys_select(const struct mu_pg_facts *facts, mu_pg_nodes standbys)
 {
-    const mu_pg_nodes alive = standbys & ~facts->peers.lost;
+    const mu_pg_nodes alive = standbys & ~unwanted_select(facts);
     mu_pg_nodes kept = alive & mu_pg_policy_select_nodes(facts, MU_PG_PHASE_STANDBY);
 
     kept = kept ? kept : alive & mu_pg_policy_select_nodes(facts, MU_PG_PHASE_STARTING);
@@ -215,8 +266,8 @@ candidates_select(const struct mu_pg_facts *facts)
     if (server->is_commit_weak && !facts->cluster.record.is_async) {
         return 0;
     }
-    return (server->awaited | (server->is_applied ? facts->peers.near : 0)) & ~facts->peers.lost &
-           mu_pg_policy_select_nodes(facts, MU_PG_PHASE_STANDBY);
+    return (server->awaited | (server->is_applied ? facts->peers.near : 0)) &
+           ~unwanted_select(facts) & mu_pg_policy_select_nodes(facts, MU_PG_PHASE_STANDBY);
 }
 
 static mu_pg_nodes
@@ -247,7 +298,7 @@ record_update(const struct mu_pg_facts *facts)
         if (facts->server.is_applied && facts->progress.barrier_serial == record->serial) {
             standbys |= facts->peers.at_barrier & facts->server.awaited;
         }
-        standbys &= covered_select(facts);
+        standbys &= covered_select(facts, record);
     }
     next.holders = standbys_select(facts, standbys) | facts->self;
     next.members = (record->members & facts->cluster.known) | next.holders |
@@ -255,6 +306,8 @@ record_update(const struct mu_pg_facts *facts)
     next.has_replicated |= next.holders != facts->self;
     next.timeline = facts->server.timeline;
     next.is_async = facts->settings.is_async;
+    next.is_quorum = mu_pg_quorum_decide_flag(facts, next.holders);
+    next.ballot = 0;
     next.is_doubtful = false;
     next.generation = facts->cluster.generation;
     /* What a standby has stored before the record was lost must not replace this one. */
@@ -279,13 +332,15 @@ own_commits_decide(const struct mu_pg_facts *facts)
 }
 
 /* Backends learn from the checkpointer whether there are synchronous standbys at all, so the
- * barrier of the first one follows a checkpoint. pg_rewind needs one on the new timeline. */
+ * barrier of the first one follows a checkpoint. pg_rewind needs one on the new timeline, and a
+ * resumed server one that reaches its floor. */
 static struct mu_pg_step
 barrier_decide(const struct mu_pg_facts *facts)
 {
     const struct mu_pg_record *record = &facts->cluster.record;
     const struct mu_pg_server_facts *server = &facts->server;
-    const bool needs_barrier = (server->awaited & ~record->holders & ~MU_PG_SENTINEL) &&
+    const bool needs_barrier = ((server->awaited & ~record->holders & ~MU_PG_SENTINEL) ||
+                                (record->is_quorum && !server->is_quorum)) &&
                                facts->progress.barrier_serial != record->serial;
 
     if (!server->is_applied) {
@@ -294,7 +349,11 @@ barrier_decide(const struct mu_pg_facts *facts)
     if (needs_barrier && (record->holders != facts->self || facts->progress.is_checkpointed)) {
         return step_make(MU_PG_SET_BARRIER, 0);
     }
-    if ((needs_barrier || server->checkpoint_timeline != server->timeline) &&
+    if (facts->progress.is_new && (record->holders & ~facts->self & ~facts->peers.near)) {
+        return step_make(MU_PG_WAIT, 0); /* A checkpoint would delay the first commits. */
+    }
+    if ((needs_barrier || server->checkpoint_timeline != server->timeline ||
+         server->checkpoint + 1 == facts->local.floor) &&
         !facts->progress.is_checkpointing) {
         return step_make(MU_PG_CHECKPOINT, 0);
     }
@@ -307,8 +366,10 @@ static struct mu_pg_step
 update_store(const struct mu_pg_facts *facts, struct mu_pg_record next)
 {
     struct mu_pg_local local = facts->local;
+    const bool promises_more =
+        (next.holders & ~local.stored.holders) || (local.stored.is_quorum && !next.is_quorum);
 
-    if ((next.holders & ~local.stored.holders) && !local.stored.is_doubtful) {
+    if (promises_more && !local.stored.is_doubtful) {
         local.stored.is_doubtful = true;
         return local_save(local);
     }
@@ -317,21 +378,24 @@ update_store(const struct mu_pg_facts *facts, struct mu_pg_record next)
 
 /* A WAL sender counts the others by their own priorities, which they reload one by one. It could
  * take a new or removed standby for a holder, so all priorities are withdrawn first. That needs
- * three standbys: the holder, the one of the sender, and the one that is miscounted. */
+ * three standbys: the holder, the one of the sender, and the one that is miscounted. In a
+ * quorum, all have the same priority, so only its withdrawal shows that a sender has reloaded. */
 static struct mu_pg_step
-awaited_change(const struct mu_pg_facts *facts, mu_pg_nodes awaited)
+awaited_change(const struct mu_pg_facts *facts, struct mu_pg_step step)
 {
     const struct mu_pg_record *record = &facts->cluster.record;
     const mu_pg_nodes standbys =
         (record->members | facts->server.awaited) & ~facts->self & ~MU_PG_SENTINEL;
+    const bool is_withdrawing = facts->server.is_quorum || facts->server.awaited == MU_PG_SENTINEL;
 
-    if (record->is_async || record->holders == facts->self || __builtin_popcountll(standbys) < 3) {
-        return step_make(MU_PG_AWAIT, awaited);
+    if (step.nodes == 0 || (!is_withdrawing && (record->holders == facts->self ||
+                                                __builtin_popcountll(standbys) < 3))) {
+        return step;
     }
     if (facts->server.awaited != MU_PG_SENTINEL) {
         return step_make(MU_PG_AWAIT, MU_PG_SENTINEL);
     }
-    return step_make(facts->server.is_applied ? MU_PG_AWAIT : MU_PG_WAIT, awaited);
+    return facts->server.is_applied ? step : step_make(MU_PG_WAIT, 0);
 }
 
 static bool
@@ -354,6 +418,10 @@ primary_decide(const struct mu_pg_facts *facts)
     const mu_pg_nodes leaving = record->holders & ~next.holders;
     const mu_pg_nodes slots = record->members & ~facts->self & ~facts->peers.oversized;
     const mu_pg_nodes awaited = awaited_select(facts, candidates_select(facts));
+    const struct mu_pg_step change = {.action = MU_PG_AWAIT,
+                                      .nodes = awaited,
+                                      .is_quorum = record->is_quorum &&
+                                                   mu_pg_quorum_is_wanted(facts, record->holders)};
 
     /* The node with the later term is about to restore its own record. */
     if (record->is_doubtful && is_superseded(facts)) {
@@ -367,15 +435,16 @@ primary_decide(const struct mu_pg_facts *facts)
      * get its old priority back, and then seem to have the new one. */
     if (record->is_async && facts->local.stored.is_async && (leaving & ~server->awaited) &&
         (server->is_applied || server->awaited != MU_PG_SENTINEL)) {
-        return step_make(MU_PG_AWAIT, server->is_applied ? leaving : MU_PG_SENTINEL);
+        return step_make(MU_PG_AWAIT,
+                         !server->is_quorum && server->is_applied ? leaving : MU_PG_SENTINEL);
     }
     /* A record that another node has written might not be on a majority of disks yet. */
     if (!mu_pg_record_is_equal(&next, record) ||
         !mu_pg_record_is_equal(record, &facts->local.stored)) {
         return update_store(facts, next);
     }
-    if (server->awaited != awaited || server->is_edited) {
-        return awaited_change(facts, awaited);
+    if (server->awaited != awaited || server->is_quorum != change.is_quorum || server->is_edited) {
+        return awaited_change(facts, change);
     }
     if (server->slots != slots || server->has_old_slots) {
         return step_make(MU_PG_SET_SLOTS, slots);
@@ -392,12 +461,15 @@ term_claim(const struct mu_pg_facts *facts)
     struct mu_pg_step step = record_store(*record);
 
     step.action = MU_PG_CLAIM;
+    step.is_resuming = mu_pg_policy_can_resume(facts);
     step.record.term++;
+    step.record.ballot = 0;
     step.record.primary = facts->self;
     step.record.generation = facts->cluster.generation;
     step.record.holders = standbys_select(facts, record->holders) | facts->self;
     step.record.timeline =
-        (facts->server.is_responding ? facts->server.timeline : record->timeline) + 1;
+        (facts->server.is_responding ? facts->server.timeline : record->timeline) +
+        !step.is_resuming;
     if (record->primary != facts->self && record->is_async) {
         step.record.lossy_term = step.record.term;
     }
@@ -407,6 +479,7 @@ term_claim(const struct mu_pg_facts *facts)
         step.record.copy_term = step.record.term;
         step.record.holders = facts->self;
     }
+    step.record.is_quorum &= step.record.holders != facts->self;
     return step;
 }
 
@@ -416,9 +489,19 @@ promotion_decide(const struct mu_pg_facts *facts)
     const struct mu_pg_record *record = &facts->cluster.record;
     const struct mu_pg_server_facts *server = &facts->server;
     const mu_pg_nodes slots = record->members & ~facts->self;
-    struct mu_pg_local local = facts->local;
+    struct mu_pg_local local = {.stored = facts->local.stored,
+                                .term = record->term,
+                                .floor = facts->local.floor,
+                                .may_write = true,
+                                .has_own_commits = facts->local.has_own_commits};
 
-    if (facts->progress.claimed_term != record->term || record->primary != facts->self) {
+    if (facts->progress.claimed_term != record->term || record->primary != facts->self ||
+        facts->progress.is_resuming != mu_pg_policy_can_resume(facts)) {
+        const struct mu_pg_step vote = mu_pg_quorum_decide_promotion(facts);
+
+        if (vote.action != MU_PG_CLAIM) {
+            return vote;
+        }
         if (server->is_responding && server->timeline != record->timeline && !server->is_replayed) {
             return step_make(server->followed_term ? MU_PG_DETACH : MU_PG_WAIT, 0);
         }
@@ -427,18 +510,19 @@ promotion_decide(const struct mu_pg_facts *facts)
     if (!mu_pg_record_is_equal(record, &local.stored)) {
         return record_store(*record);
     }
-    if (server->awaited != awaited_select(facts, 0) || server->followed_term) {
-        return step_make(MU_PG_AWAIT, awaited_select(facts, 0));
+    if (facts->progress.is_resuming) {
+        local.floor = server->checkpoint + 1; /* A copy of the stopped data must not resume too. */
+        return (struct mu_pg_step){
+            .action = MU_PG_RESUME, .nodes = awaited_select(facts, 0), .local = local};
     }
     if (server->is_responding && (server->slots != slots || server->has_old_slots)) {
         return step_make(MU_PG_SET_SLOTS, slots);
     }
+    if (server->awaited != awaited_select(facts, 0) || server->is_quorum || server->followed_term) {
+        return step_make(MU_PG_AWAIT, awaited_select(facts, 0));
+    }
     if (!mu_pg_policy_is_authorized(facts)) {
-        return local_save((struct mu_pg_local){.stored = local.stored,
-                                               .term = record->term,
-                                               .floor = local.floor,
-                                               .may_write = true,
-                                               .has_own_commits = local.has_own_commits});
+        return local_save(local);
     }
     return step_make(server->is_applied || !server->is_responding ? MU_PG_PROMOTE : MU_PG_WAIT, 0);
 }
@@ -581,13 +665,21 @@ standby_decide(const struct mu_pg_facts *facts)
 {
     const struct mu_pg_server_facts *server = &facts->server;
     const enum mu_pg_obstacle obstacle = mu_pg_policy_find_obstacle(facts);
-    const bool has_source = facts->source.is_reachable && !facts->cluster.record.is_doubtful;
+    const struct mu_pg_record *record = &facts->cluster.record;
+    const bool has_source = facts->source.is_reachable && !record->is_doubtful && !record->ballot;
     struct mu_pg_local local = facts->local;
 
+    if (facts->is_promoting && obstacle == MU_PG_NO_VOTER && record->ballot &&
+        server->is_responding) {
+        return step_make(MU_PG_WAIT, 0); /* The voter might be restarting. */
+    }
     if (facts->is_promoting && obstacle != MU_PG_NOT_READY) {
         return obstacle ? step_make(MU_PG_REFUSE, 0) : promotion_decide(facts);
     }
     if (!facts->cluster.is_managed || obstacle == MU_PG_FOREIGN || obstacle == MU_PG_EXITED) {
+        return step_make(MU_PG_WAIT, 0);
+    }
+    if (mu_pg_policy_can_resume(facts)) {
         return step_make(MU_PG_WAIT, 0);
     }
     if (server->needs_restart && has_usable_data(facts)) {
@@ -599,7 +691,7 @@ standby_decide(const struct mu_pg_facts *facts)
     if (server->role == MU_PG_STOPPED) {
         return step_make(has_usable_data(facts) ? MU_PG_START : MU_PG_WAIT, 0);
     }
-    if (server->followed_term ? server->followed_term != facts->cluster.record.term
+    if (server->followed_term ? server->followed_term != record->term || record->ballot
                               : server->awaited != MU_PG_SENTINEL) {
         return step_make(MU_PG_DETACH, 0);
     }
@@ -619,7 +711,7 @@ writable_decide(const struct mu_pg_facts *facts)
 {
     const struct mu_pg_record *record = &facts->cluster.record;
     struct mu_pg_local local = facts->local;
-    const mu_pg_nodes covered = covered_select(facts);
+    const mu_pg_nodes covered = covered_select(facts, &local.stored);
     /* In doubt, the cluster can have a holder that this node has not saved. */
     const bool is_uncovered =
         !local.stored.is_async &&

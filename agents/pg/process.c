@@ -15,7 +15,7 @@
 #include "sys/file_io.h"
 
 enum { QUIT_MS = 1000, KILL_POLL_MS = 10, SEGMENT_NAME_LENGTH = 24, TIMELINE_LENGTH = 8 };
-enum { SHUTDOWN_POLL_MS = 100, LAST_SEGMENT_MS = 3000 };
+enum { SHUTDOWN_POLL_MS = 50, KILL_MS = 600000, HUNG_KILL_MS = 1000 };
 enum { PID_LINE, PORT_LINE = 3, SOCKET_LINE, STATUS_LINE = 7, LINES_COUNT };
 
 typedef MU_VEC(pid_t) pid_list;
@@ -75,18 +75,28 @@ processes_list(struct mu_pg_agent *agent, const char *directory)
     return pids;
 }
 
+/* A killed process first completes its fsync, and a failed stop has the node fenced. It runs no
+ * further instruction, however, so a failover from hung storage need not wait for it. */
+int64_t
+mu_pg_process_make_kill_deadline(struct mu_pg_agent *agent)
+{
+    return mu_clock_now().ms +
+           (mu_pg_has_file(agent, agent->run_directory, "hung") ? HUNG_KILL_MS : KILL_MS);
+}
+
 static bool
 processes_kill(struct mu_pg_agent *agent, const char *directory)
 {
-    const int64_t deadline_ms = mu_clock_now().ms + MU_PG_KILL_MS;
+    const int64_t deadline_ms = mu_pg_process_make_kill_deadline(agent);
 
     for (pid_list pids; (pids = processes_list(agent, directory)).count > 0;) {
-        if (mu_clock_now().ms > deadline_ms) {
-            return mu_pg_fail(agent, "process %d does not exit after SIGKILL; check the storage",
-                              (int)pids.items[0]);
-        }
         for (size_t i = 0; i < pids.count; i++) {
             (void)kill(pids.items[i], SIGKILL);
+        }
+        if (mu_clock_now().ms > deadline_ms) {
+            return agent->is_abandoning ||
+                   mu_pg_fail(agent, "process %d does not exit after SIGKILL; check the storage",
+                              (int)pids.items[0]);
         }
         (void)poll(NULL, 0, KILL_POLL_MS);
     }
@@ -170,17 +180,33 @@ is_only_archiving(struct mu_pg_agent *agent)
     return control && strstr(control, " shut down");
 }
 
-/* Returns whether the postmaster has exited. */
-static bool
-shutdown_await(struct mu_pg_agent *agent, struct pollfd postmaster, int64_t deadline_ms)
+static void
+senders_terminate(struct mu_pg_agent *agent, int64_t elapsed_ms)
 {
-    while (agent->skips_backlog && mu_clock_now().ms + LAST_SEGMENT_MS < deadline_ms &&
-           poll(&postmaster, 1, SHUTDOWN_POLL_MS) <= 0) {
-        if (is_only_archiving(agent)) {
-            deadline_ms = mu_clock_now().ms + LAST_SEGMENT_MS;
+    for (size_t i = 0; i < agent->senders_count; i++) {
+        const struct mu_pg_sender *one = &agent->senders[i];
+
+        if (one->grace_ms <= elapsed_ms && is_working_in(agent, one->pid, agent->params.pgdata)) {
+            (void)kill(one->pid, SIGTERM);
         }
     }
-    return mu_pg_wait(agent, postmaster, deadline_ms);
+}
+
+/* Returns whether the postmaster has exited. */
+static bool
+shutdown_await(struct mu_pg_agent *agent, struct pollfd postmaster, int64_t timeout_ms)
+{
+    const int64_t began_ms = mu_clock_now().ms;
+
+    do {
+        senders_terminate(agent, mu_clock_now().ms - began_ms);
+        if (poll(&postmaster, 1, SHUTDOWN_POLL_MS) > 0) {
+            return true;
+        }
+        mu_pg_supervisor_write_heartbeat();
+    } while (mu_clock_now().ms - began_ms < timeout_ms &&
+             !(agent->skips_backlog && is_only_archiving(agent)));
+    return false;
 }
 
 bool
@@ -195,7 +221,7 @@ mu_pg_process_stop_server(struct mu_pg_agent *agent, int64_t grace_ms)
     fd = agent->postmaster.pid > 0 && grace_ms > 0 ? mu_spawn_pidfd(agent->postmaster.pid) : -1;
     if (fd >= 0) {
         (void)kill(agent->postmaster.pid, SIGINT);
-        if (!shutdown_await(agent, (struct pollfd){fd, POLLIN, 0}, mu_clock_now().ms + grace_ms)) {
+        if (!shutdown_await(agent, (struct pollfd){fd, POLLIN, 0}, grace_ms)) {
             /* Unlike SIGKILL, this also reaches archive_command. */
             (void)kill(agent->postmaster.pid, SIGQUIT);
             (void)poll(&(struct pollfd){fd, POLLIN, 0}, 1, QUIT_MS);
@@ -203,5 +229,7 @@ mu_pg_process_stop_server(struct mu_pg_agent *agent, int64_t grace_ms)
         (void)close(fd);
     }
     agent->postmaster = (struct mu_pg_postmaster){0};
+    agent->skips_backlog = false;
+    agent->senders_count = 0;
     return processes_kill(agent, agent->params.pgdata);
 }

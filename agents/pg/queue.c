@@ -17,9 +17,8 @@
 #include "base/vec.h"
 
 #define STATUS "pg_wal/archive_status"
-#define GAP_FILE "archive-gap"
 
-enum { RETRY_MS = 15000 };
+enum { RETRY_MS = 15000, FAILING_S = 5, LAGGING_S = 60 };
 
 typedef MU_VEC(struct mu_pg_wal_file) file_list;
 
@@ -162,7 +161,7 @@ file_enqueue(struct mu_pg_agent *agent, const struct mu_pg_wal_file *file)
 bool
 mu_pg_queue_record_gap(struct mu_pg_agent *agent, const struct mu_pg_mark *mark)
 {
-    return mu_pg_write_file(agent, agent->state_directory, GAP_FILE,
+    return mu_pg_write_file(agent, agent->state_directory, MU_PG_GAP_FILE,
                             mu_text_make(agent->arena,
                                          "The archive is complete up to %" PRIX64 "/%" PRIX64 ".\n",
                                          mark->position >> 32, mark->position & UINT32_MAX));
@@ -262,15 +261,48 @@ mu_pg_queue_unblock(struct mu_pg_agent *agent, const struct mu_pg_archiver *arch
     archiver_wake(archiver);
 }
 
+/* The change time of a status file is when its WAL file joined this node's queue. */
+void
+mu_pg_queue_check_progress(struct mu_pg_agent *agent, const struct mu_pg_archiver *archiver)
+{
+    struct mu_errbuf *problem = &agent->hazards[MU_PG_TOPIC_ARCHIVE].problem;
+    const struct mu_pg_wal_file *oldest = NULL;
+    int64_t age_s = FAILING_S; /* For a deferred file. */
+    file_list files = {0};
+    struct stat status;
+
+    (void)pending_list(agent, &files);
+    for (size_t i = 0; i < files.count; i++) {
+        oldest = !oldest || files.items[i].start < oldest->start ? &files.items[i] : oldest;
+    }
+    if (oldest && stat(path_make(agent, STATUS, oldest, ".ready"), &status) == 0) {
+        age_s = (int64_t)agent->facts.wall_s - status.st_ctime;
+    }
+    if (oldest && archiver->failures > 0 && !archiver->is_working &&
+        (age_s >= FAILING_S || *problem->text)) {
+        mu_errbuf_set(
+            problem,
+            "the WAL archive is failing at %s, so backups lack the latest commits; delete any incomplete copy of that file there, and see %s",
+            oldest->name, agent->params.logfile);
+    } else if (oldest && age_s >= LAGGING_S) {
+        mu_errbuf_set(
+            problem,
+            "the WAL archive lags by more than %d s, so backups lack the latest commits; check archive_command and its storage",
+            LAGGING_S);
+    } else {
+        problem->text[0] = '\0';
+    }
+}
+
 void
 mu_pg_queue_find_hazards(struct mu_pg_agent *agent, struct mu_pg_hazards *hazards)
 {
     file_list files = {0};
 
-    if (mu_pg_has_file(agent, agent->state_directory, GAP_FILE)) {
+    if (mu_pg_has_file(agent, agent->state_directory, MU_PG_GAP_FILE)) {
         mu_errbuf_set(
             &hazards->problem,
-            "the archive might lack WAL of a former primary; make a new base backup, then delete %s/" GAP_FILE,
+            "the archive might lack WAL of a former primary; make a new base backup, then delete %s/" MU_PG_GAP_FILE,
             agent->state_directory);
     }
     if (files_list(agent, agent->state_directory, ".refused", &files) && files.count > 0) {

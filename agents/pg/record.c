@@ -5,7 +5,8 @@
 
 #include "base/array.h"
 
-enum type { NUMBER, NODES, FLAG, CHOICE };
+/* Release 0.4 promotes any node after "holders=", so the standbys of a quorum have another key. */
+enum type { NUMBER, FLAG, CHOICE, NODES, HOLDERS, QUORUM };
 
 struct field {
     const char *key;
@@ -20,13 +21,14 @@ static const char *const phase_names[] = {"absent",  "unavailable", "starting",
                                           "standby", "primary",     NULL};
 static const char *const backlog_names[] = {"unsupported", "off", "incomplete", "kept", NULL};
 
-enum { RECORD_FIELDS_COUNT = 13 };
+enum { RECORD_FIELDS_COUNT = 15 };
 
 _Static_assert(offsetof(struct mu_pg_local, stored) == 0, "the two formats share their fields");
 
 static const struct field local_fields[] = {
     {"primary", NODES, offsetof(struct mu_pg_record, primary), NULL},
-    {"holders", NODES, offsetof(struct mu_pg_record, holders), NULL},
+    {"holders", HOLDERS, offsetof(struct mu_pg_record, holders), NULL},
+    {"quorum", QUORUM, offsetof(struct mu_pg_record, holders), NULL},
     {"members", NODES, offsetof(struct mu_pg_record, members), NULL},
     {"term", NUMBER, offsetof(struct mu_pg_record, term), NULL},
     {"serial", NUMBER, offsetof(struct mu_pg_record, serial), NULL},
@@ -35,6 +37,7 @@ static const struct field local_fields[] = {
     {"lossy-term", NUMBER, offsetof(struct mu_pg_record, lossy_term), NULL},
     {"copy-term", NUMBER, offsetof(struct mu_pg_record, copy_term), NULL},
     {"generation", NUMBER, offsetof(struct mu_pg_record, generation), NULL},
+    {"ballot", NUMBER, offsetof(struct mu_pg_record, ballot), NULL},
     {"async", FLAG, offsetof(struct mu_pg_record, is_async), NULL},
     {"doubtful", FLAG, offsetof(struct mu_pg_record, is_doubtful), NULL},
     {"replicated", FLAG, offsetof(struct mu_pg_record, has_replicated), NULL},
@@ -53,6 +56,13 @@ static const struct field report_fields[] = {
     {"position", NUMBER, offsetof(struct mu_pg_report, position), NULL},
     {"port", NUMBER, offsetof(struct mu_pg_report, port), NULL},
     {"backlog", CHOICE, offsetof(struct mu_pg_report, backlog), backlog_names},
+    {"voter", FLAG, offsetof(struct mu_pg_report, can_vote), NULL},
+    {"ballot", NUMBER, offsetof(struct mu_pg_report, ballot), NULL},
+    {"timeline", NUMBER, offsetof(struct mu_pg_report, timeline), NULL},
+    {"slots", NUMBER, offsetof(struct mu_pg_report, failover_slots), NULL},
+    {"conf", NUMBER, offsetof(struct mu_pg_report, settings[MU_PG_PART_FILES]), NULL},
+    {"auto", NUMBER, offsetof(struct mu_pg_report, settings[MU_PG_PART_ALTERED]), NULL},
+    {"hba", NUMBER, offsetof(struct mu_pg_report, settings[MU_PG_PART_ACCESS]), NULL},
 };
 
 static const struct field mark_fields[] = {
@@ -117,6 +127,12 @@ field_get(const struct field *field, const void *value)
 {
     const void *at = (const char *)value + field->offset;
 
+    if (field->type == HOLDERS || field->type == QUORUM) {
+        const struct mu_pg_record *record = value;
+        const mu_pg_nodes quorum = record->is_quorum ? ~record->primary : 0;
+
+        return record->holders & (field->type == QUORUM ? quorum : ~quorum);
+    }
     return field->type == FLAG     ? *(const bool *)at
            : field->type == CHOICE ? *(const unsigned *)at
                                    : *(const uint64_t *)at;
@@ -134,7 +150,7 @@ mu_pg_encode(struct mu_arena *arena, const struct mu_pg_names *names, enum mu_pg
 
         if (number != 0) {
             text = mu_text_make(arena, "%s%s%s=%s", text, *text ? " " : "", field->key,
-                                field->type == NODES    ? mu_pg_names_format(arena, names, number)
+                                field->type >= NODES    ? mu_pg_names_format(arena, names, number)
                                 : field->type == CHOICE ? field->choices[number]
                                                         : mu_text_make(arena, "%" PRIu64, number));
         }
@@ -143,8 +159,9 @@ mu_pg_encode(struct mu_arena *arena, const struct mu_pg_names *names, enum mu_pg
 }
 
 static bool
-field_parse(const struct field *field, struct mu_pg_names *names, char *text, void *at)
+field_parse(const struct field *field, struct mu_pg_names *names, char *text, void *value)
 {
+    void *at = (char *)value + field->offset;
     char *end = text;
     unsigned choice = 0;
 
@@ -160,6 +177,10 @@ field_parse(const struct field *field, struct mu_pg_names *names, char *text, vo
         }
         *(unsigned *)at = choice;
         return field->choices[choice];
+    case QUORUM:
+        ((struct mu_pg_record *)value)->is_quorum = true;
+        break;
+    case HOLDERS:
     case NODES:
         break;
     }
@@ -192,8 +213,7 @@ mu_pg_decode(struct mu_arena *arena, struct mu_pg_names *names, enum mu_pg_forma
         const char *key = strsep(&value, "=");
         const struct field *field = field_find(format, key);
 
-        if (field &&
-            (!value || !field_parse(field, names, value, (char *)ret_value + field->offset))) {
+        if (field && (!value || !field_parse(field, names, value, ret_value))) {
             memset(ret_value, 0, formats[format].size);
             return;
         }

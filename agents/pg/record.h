@@ -31,10 +31,12 @@ struct mu_pg_record {
     uint64_t lossy_term; /* Data of earlier terms can have commits that the primary lacks. */
     uint64_t copy_term;  /* Data of earlier terms can have another timeline of the same number. */
     uint64_t generation; /* The cluster's, when the record was last known to be the newest. */
+    uint64_t ballot;     /* A promotion asks the standbys for their final positions; or 0. */
     mu_pg_nodes primary;
     mu_pg_nodes holders; /* Have every acknowledged commit, or if is_async, all but max_lag. */
     mu_pg_nodes members; /* Have taken part; each has a slot. */
     bool is_async;
+    bool is_quorum;   /* One holder, but never the primary, can lack acknowledged commits. */
     bool is_doubtful; /* A member might have stored a newer record. */
     bool has_replicated;
 };
@@ -83,6 +85,9 @@ struct mu_pg_mark {
     uint64_t position; /* The segments before this position are archived. */
 };
 
+/* The parts of a server's configuration that the nodes compare. */
+enum mu_pg_part { MU_PG_PART_FILES, MU_PG_PART_ALTERED, MU_PG_PART_ACCESS, MU_PG_PARTS_COUNT };
+
 /* In a transient attribute, for the other nodes. */
 struct mu_pg_report {
     enum mu_pg_phase phase;
@@ -90,7 +95,12 @@ struct mu_pg_report {
     uint64_t serial;
     uint64_t position; /* Only of a holder that does not stream. */
     uint64_t port;
+    uint64_t ballot;         /* The position is this node's vote in that ballot; see quorum.h. */
+    uint64_t timeline;       /* Of the vote. */
+    uint64_t failover_slots; /* The sum of a positive hash of each slot's name. */
+    uint64_t settings[MU_PG_PARTS_COUNT]; /* Digests; 0: unknown. */
     enum mu_pg_backlog backlog;
+    bool can_vote;
 };
 
 enum mu_pg_format { MU_PG_RECORD, MU_PG_LOCAL, MU_PG_REPORT, MU_PG_MARK };

@@ -54,6 +54,7 @@ line_note(struct mu_pg_agent *agent, struct output *output)
 {
     const char *percent = strstr(output->line, " kB (");
 
+    mu_pg_storage_note_progress();
     if (percent) {
         agent->percent = (int)strtol(percent + strlen(" kB ("), NULL, 10);
     } else if (output->length > 0) {
@@ -162,6 +163,7 @@ own_file_copy(struct mu_pg_agent *agent, const char *from, const char *name, con
     char *target = mu_arena_new(agent->arena, char, PATH_MAX + 1);
     const char *text;
 
+    (void)mkdir(dirname(mu_pg_make_path(agent, to, name)), 0750);
     if (readlink(path, target, PATH_MAX) > 0) {
         path = mu_pg_make_path(agent, to, name);
         (void)unlink(path);
@@ -170,6 +172,11 @@ own_file_copy(struct mu_pg_agent *agent, const char *from, const char *name, con
     }
 
     text = mu_pg_read_file(agent, from, name);
+    if (text && to == agent->params.pgdata && mu_text_equal(name, MU_PG_AUTO_FILE)) {
+        const char *copied = mu_pg_read_file(agent, to, name);
+
+        text = mu_pg_syntax_merge_settings(agent->arena, copied ? copied : "", text);
+    }
     return !text || mu_pg_write_file(agent, to, name, text);
 }
 
@@ -178,18 +185,22 @@ static bool
 own_files_copy(struct mu_pg_agent *agent, const char *from, const char *to)
 {
     const char *pattern = mu_pg_make_path(agent, mu_pg_syntax_escape(agent->arena, from, "*?[{"),
-                                          "*.{conf,crl,crt,key,pem}");
+                                          "{,*/}*.{conf,crl,crt,key,pem}");
     glob_t found = {0};
     bool is_ok = true;
 
     (void)glob(pattern, GLOB_BRACE, NULL, &found);
     for (size_t i = 0; is_ok && i < found.gl_pathc; i++) {
-        const char *name = basename(found.gl_pathv[i]);
+        const char *name = found.gl_pathv[i] + strlen(from) + 1;
         struct stat status;
 
+        if (strchr(name, '/') && lstat(dirname(mu_pg_make_path(agent, from, name)), &status) == 0 &&
+            S_ISLNK(status.st_mode)) {
+            continue;
+        }
         if (!to && lstat(mu_pg_make_path(agent, agent->state_directory, name), &status) == 0) {
             (void)unlink(found.gl_pathv[i]);
-        } else if (to && !mu_text_equal(name, "postgresql.auto.conf")) {
+        } else if (to) {
             is_ok = own_file_copy(agent, from, name, to);
         }
     }

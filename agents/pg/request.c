@@ -11,10 +11,13 @@ static const char *const prefixes[] = {"archived",
                                        "postgresql",
                                        "readable",
                                        "replication-lag",
+                                       "replication-loss",
                                        "replication-notice",
                                        "replication-problem",
                                        "replication-progress",
+                                       "replication-quorum",
                                        "replication-required",
+                                       "replication-restart",
                                        "replication-state"};
 
 static bool

@@ -3,7 +3,9 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/statvfs.h>
@@ -12,9 +14,7 @@
 #include "agents/pg/agent.h"
 #include "agents/pg/unused.h"
 
-#define SETTINGS_FILE "postgresql.auto.conf"
-
-enum { FULL_BYTES = 16 << 20 };
+enum { FULL_BYTES = 16 << 20, CONTROL_MS = 1000, RESUME_MS = 60000, WAKE_MS = 200 };
 
 bool
 mu_pg_server_is_empty(const char *directory)
@@ -67,6 +67,13 @@ mu_pg_server_read_control(struct mu_pg_agent *agent)
     server->checkpoint_timeline = control_get(text, "Latest checkpoint's TimeLineID");
     server->checkpoint =
         mu_pg_syntax_parse_position(mu_pg_syntax_find_control(text, "Latest checkpoint location"));
+    agent->control_ms = mu_clock_now().ms;
+    if (!strstr(text, " shut down\n") ||
+        mu_pg_has_file(agent, agent->params.pgdata, "backup_label")) {
+        agent->clean_ms = 0;
+    } else if (agent->clean_ms == 0) {
+        agent->clean_ms = agent->control_ms;
+    }
     if (server->system_id == 0) {
         server->directory = mu_pg_server_is_empty(agent->params.pgdata) ? MU_PG_EMPTY : MU_PG_FILES;
     } else if (strstr(text, " shut down\n") &&
@@ -102,15 +109,14 @@ mu_pg_server_raise_floor(struct mu_pg_agent *agent)
 
 /* The text needs no quotes. */
 static const char *
-address_format(struct mu_pg_agent *agent)
+address_format(struct mu_pg_agent *agent, mu_pg_nodes node)
 {
-    const struct mu_pg_cluster_facts *cluster = &agent->facts.cluster;
-    const int primary = __builtin_ctzll(cluster->record.primary);
+    const int index = __builtin_ctzll(node);
 
     return mu_text_make(
         agent->arena, "host=%s port=%" PRIu64 " user=" MU_PG_ROLE " dbname=postgres",
-        mu_pg_params_find_host(agent->arena, &agent->params, agent->names.items[primary]),
-        cluster->reports[primary].port);
+        mu_pg_params_find_host(agent->arena, &agent->params, agent->names.items[index]),
+        agent->facts.cluster.reports[index].port);
 }
 
 /* The timeouts free the slot and the receiver after a network failure. */
@@ -127,7 +133,7 @@ settings_read(struct mu_pg_agent *agent)
 {
     struct mu_pg_server_facts *server = &agent->facts.server;
     struct mu_arena *arena = agent->arena;
-    const char *file = mu_pg_read_file(agent, agent->params.pgdata, SETTINGS_FILE);
+    const char *file = mu_pg_read_file(agent, agent->params.pgdata, MU_PG_AUTO_FILE);
     const char *slot = file ? mu_pg_syntax_get_setting(arena, file, "primary_slot_name") : "";
     const char *term = strrchr(slot, '_');
 
@@ -138,13 +144,15 @@ settings_read(struct mu_pg_agent *agent)
         arena, &agent->names, mu_pg_syntax_get_setting(arena, file, "synchronous_standby_names"),
         &agent->standbys);
     server->awaited = agent->standbys.nodes;
+    server->is_quorum = agent->standbys.is_quorum;
     server->followed_term = term ? strtoull(term + 1, NULL, 10) : 0;
     if (!*mu_pg_syntax_get_setting(arena, file, "primary_conninfo")) {
         server->followed_term = 0;
     } else if (!mu_text_equal(slot,
                               mu_pg_syntax_make_slot(arena, agent->node, server->followed_term)) ||
                (mu_pg_policy_has_source(&agent->facts) &&
-                !(strstr(file, address_format(agent)) && strstr(file, timeouts_format(agent))))) {
+                !(strstr(file, address_format(agent, agent->facts.cluster.record.primary)) &&
+                  strstr(file, timeouts_format(agent))))) {
         server->followed_term = UINT64_MAX;
     }
     agent->is_identity_outdated =
@@ -163,6 +171,28 @@ mu_pg_server_is_foreign(struct mu_pg_agent *agent)
            agent->facts.server.system_id != record->system_id;
 }
 
+/* A former primary stays stopped for a while, because a start as a standby is a recovery. A typing
+ * error in its settings must not use up that chance, or keep the other nodes waiting. */
+static bool
+stopped_inspect(struct mu_pg_agent *agent)
+{
+    struct mu_pg_server_facts *server = &agent->facts.server;
+    const bool is_recent = server->is_clean && mu_clock_now().ms - agent->control_ms < CONTROL_MS;
+
+    if (!is_recent && !mu_pg_server_read_control(agent)) {
+        return false;
+    }
+    server->is_clean = agent->clean_ms != 0 && agent->control_ms - agent->clean_ms < RESUME_MS &&
+                       !agent->view.is_read_only;
+    if (!is_recent && !agent->is_demoted && !agent->facts.is_promoting && server->is_clean &&
+        agent->view.record.primary == agent->facts.self) {
+        server->failed_starts = !mu_pg_settings_check(agent);
+        agent->clean_ms = server->failed_starts ? 0 : agent->clean_ms;
+        return server->is_clean = agent->clean_ms != 0;
+    }
+    return true;
+}
+
 bool
 mu_pg_server_inspect(struct mu_pg_agent *agent)
 {
@@ -170,8 +200,10 @@ mu_pg_server_inspect(struct mu_pg_agent *agent)
     const char *pgdata = agent->params.pgdata;
 
     mu_pg_process_find_postmaster(agent);
-    if (((!agent->postmaster.pid && !agent->started_pid) || server->system_id == 0) &&
-        !mu_pg_server_read_control(agent)) {
+    server->is_clean &= !agent->postmaster.pid && !agent->started_pid;
+    if (!agent->postmaster.pid && !agent->started_pid
+            ? !stopped_inspect(agent)
+            : server->system_id == 0 && !mu_pg_server_read_control(agent)) {
         return false;
     }
     if (mu_pg_server_is_foreign(agent)) {
@@ -200,6 +232,8 @@ mu_pg_server_inspect(struct mu_pg_agent *agent)
     agent->free_bytes = mu_pg_server_get_free_bytes(mu_pg_make_path(agent, pgdata, "pg_wal"));
     server->is_disk_full =
         agent->free_bytes < FULL_BYTES || mu_pg_server_get_free_bytes(pgdata) < FULL_BYTES;
+    agent->free_ms = server->is_disk_full && agent->free_ms ? agent->free_ms : mu_clock_now().ms;
+    server->full_ms = server->is_disk_full ? mu_clock_now().ms - agent->free_ms : 0;
     if (mu_pg_has_file(agent, pgdata, "recovery.signal")) {
         return mu_pg_fail(
             agent,
@@ -230,46 +264,145 @@ mu_pg_server_get_version(struct mu_pg_agent *agent)
     return text ? (int)strtol(text + strcspn(text, "0123456789"), NULL, 10) : 0;
 }
 
+static const char *
+conninfo_make(struct mu_pg_agent *agent, mu_pg_nodes node)
+{
+    return mu_text_make(agent->arena, "%s %s passfile=%s/" MU_PG_PASSWORD_FILE,
+                        address_format(agent, node), timeouts_format(agent), agent->run_directory);
+}
+
 const char *
 mu_pg_server_make_conninfo(struct mu_pg_agent *agent)
 {
-    return mu_text_make(agent->arena, "%s %s passfile=%s/" MU_PG_PASSWORD_FILE,
-                        address_format(agent), timeouts_format(agent), agent->run_directory);
+    return conninfo_make(agent, agent->facts.cluster.record.primary);
+}
+
+static const char *
+settings_format(struct mu_pg_agent *agent, const char *before, const struct mu_pg_step *step)
+{
+    const mu_pg_nodes awaited =
+        step->action == MU_PG_AWAIT || step->action == MU_PG_RESUME ? step->nodes : MU_PG_SENTINEL;
+    struct mu_arena *arena = agent->arena;
+    const char *file = mu_pg_logical_format_settings(agent, before, awaited);
+    const char *conninfo = "";
+    const char *slot = "";
+
+    if (step->action == MU_PG_FOLLOW) {
+        conninfo = mu_text_make(arena, "%s %s %s options=-cwal_sender_timeout=%" PRId64,
+                                address_format(agent, agent->facts.cluster.record.primary),
+                                timeouts_format(agent), mu_pg_identity_format(agent),
+                                2 * agent->params.settings.standby_timeout_ms);
+        slot = mu_pg_syntax_make_slot(arena, agent->node, agent->facts.local.term);
+    } else if (step->action == MU_PG_CATCH_UP) {
+        conninfo = mu_text_make(arena, "%s application_name=muster,candidate",
+                                conninfo_make(agent, step->nodes));
+    }
+    file = mu_pg_syntax_set_setting(arena, file, "synchronous_standby_names",
+                                    mu_pg_syntax_format_standbys(arena, &agent->names,
+                                                                 &agent->standbys, awaited,
+                                                                 step->is_quorum));
+    file = mu_pg_syntax_set_setting(arena, file, "primary_conninfo", conninfo);
+    return mu_pg_syntax_set_setting(arena, file, "primary_slot_name", slot);
 }
 
 bool
-mu_pg_server_configure(struct mu_pg_agent *agent, mu_pg_nodes awaited, bool follows)
+mu_pg_server_configure(struct mu_pg_agent *agent, const struct mu_pg_step *step)
 {
-    struct mu_arena *arena = agent->arena;
-    const char *before = mu_pg_read_file(agent, agent->params.pgdata, SETTINGS_FILE);
-    const char *conninfo = "";
-    const char *slot = "";
+    const char *pgdata = agent->params.pgdata;
+    const int lock_fd = mu_pg_conf_lock(pgdata);
+    const char *before;
     const char *file;
+    bool is_written;
 
-    if (!before) {
-        return false;
+    if (lock_fd < 0) {
+        return mu_pg_fail(agent, "cannot lock %s: %s", pgdata, strerror(-lock_fd));
     }
-    if (follows) {
-        conninfo = mu_text_make(arena, "%s %s %s options=-cwal_sender_timeout=%" PRId64,
-                                address_format(agent), timeouts_format(agent),
-                                mu_pg_identity_format(agent),
-                                2 * agent->params.settings.standby_timeout_ms);
-        slot = mu_pg_syntax_make_slot(arena, agent->node, agent->facts.local.term);
-    }
-    file = mu_pg_syntax_set_setting(
-        arena, before, "synchronous_standby_names",
-        mu_pg_syntax_format_standbys(arena, &agent->names, &agent->standbys, awaited));
-    file = mu_pg_syntax_set_setting(arena, file, "primary_conninfo", conninfo);
-    file = mu_pg_syntax_set_setting(arena, file, "primary_slot_name", slot);
-    if (!mu_text_equal(file, before) &&
-        !mu_pg_write_file(agent, agent->params.pgdata, SETTINGS_FILE, file)) {
-        return false;
-    }
-    if (agent->postmaster.pid > 0) {
+    before = mu_pg_read_file(agent, pgdata, MU_PG_AUTO_FILE);
+    file = before ? mu_text_make(agent->arena, "%s%s",
+                                 mu_pg_syntax_select_lines(agent->arena, before, MU_PG_OWNER_USER),
+                                 settings_format(agent, before, step))
+                  : NULL;
+    is_written = file && (mu_text_equal(file, before) ||
+                          mu_pg_write_file(agent, pgdata, MU_PG_AUTO_FILE, file));
+    (void)close(lock_fd);
+    if (is_written && agent->postmaster.pid > 0) {
         (void)kill(agent->postmaster.pid, SIGHUP);
     }
-    agent->facts.server.stalled_ms = 0;
-    return true;
+    agent->facts.server.stalled_ms = is_written ? 0 : agent->facts.server.stalled_ms;
+    return is_written;
+}
+
+/* If more than these lines is out of date, the policy decides. */
+void
+mu_pg_server_renew_slot_settings(struct mu_pg_agent *agent)
+{
+    const struct mu_pg_server_facts *server = &agent->facts.server;
+    const struct mu_pg_step step = {.action =
+                                        server->role == MU_PG_PRIMARY ? MU_PG_AWAIT : MU_PG_FOLLOW,
+                                    .nodes = server->awaited,
+                                    .is_quorum = server->is_quorum};
+    const char *file = mu_pg_read_file(agent, agent->params.pgdata, MU_PG_AUTO_FILE);
+    const char *wanted = file ? settings_format(agent, file, &step) : NULL;
+    const char *rest = wanted ? strstr(wanted, "synchronous_standby_names") : NULL;
+
+    if (rest && strstr(file, rest) &&
+        !mu_text_equal(wanted, mu_pg_syntax_select_lines(agent->arena, file, MU_PG_OWNER_AGENT))) {
+        (void)mu_pg_server_configure(agent, &step);
+    }
+}
+
+void
+mu_pg_server_wake_replay(struct mu_pg_agent *agent)
+{
+    if (agent->facts.server.is_replayed && agent->startup_pid > 0) {
+        (void)kill(agent->startup_pid, SIGHUP);
+    }
+}
+
+/* The startup process changes its source only when it has replayed all that it has received. */
+void
+mu_pg_server_unblock_standby(struct mu_pg_agent *agent)
+{
+    const struct mu_pg_facts *facts = &agent->facts;
+    const struct mu_pg_server_facts *server = &facts->server;
+    const struct mu_pg_record *record = &facts->cluster.record;
+    const bool is_needed = (record->holders & facts->self) && !server->is_streaming &&
+                           (record->ballot || mu_pg_policy_has_source(facts));
+
+    if (server->role != MU_PG_STANDBY || !server->is_responding || !facts->cluster.is_managed) {
+        return;
+    }
+    if (server->followed_term == 0 && agent->receiver_pid > 0) {
+        (void)kill(agent->receiver_pid, SIGTERM);
+    }
+    if (server->has_conflict && (facts->is_promoting || is_needed)) {
+        mu_pg_log(agent, "terminating the transactions that hold up the replay");
+        (void)mu_pg_sql_query(
+            agent, &agent->sql, MU_PG_QUERY_MS,
+            "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE xact_start IS NOT NULL"
+            " AND backend_type = 'client backend' AND pid <> pg_backend_pid()");
+    }
+    if (server->followed_term && facts->source.is_reachable && server->stalled_ms < WAKE_MS &&
+        !facts->source.is_slot_active) {
+        mu_pg_server_wake_replay(agent);
+    }
+}
+
+void
+mu_pg_server_allow_reload(struct mu_pg_agent *agent)
+{
+    static const char old[] = "disabled\n";
+    static const char new[] = "manual\n\n\n";
+    const char *directory = dirname(mu_arena_strdup(agent->arena, agent->params.config));
+    const char *text = *directory == '/' ? mu_pg_read_file(agent, directory, "start.conf") : NULL;
+    const int fd = text && strncmp(text, old, strlen(old)) == 0
+                       ? open(mu_pg_make_path(agent, directory, "start.conf"), O_WRONLY | O_CLOEXEC)
+                       : -1;
+
+    if (fd >= 0) {
+        (void)!write(fd, new, strlen(new));
+        (void)close(fd);
+    }
 }
 
 void
@@ -281,7 +414,7 @@ mu_pg_server_renew_identity(struct mu_pg_agent *agent)
     if (agent->is_identity_outdated && facts->server.role == MU_PG_STANDBY &&
         facts->server.followed_term == term && facts->local.term == term &&
         mu_pg_policy_has_source(facts)) {
-        (void)mu_pg_server_configure(agent, MU_PG_SENTINEL, true);
+        (void)mu_pg_server_configure(agent, &(struct mu_pg_step){.action = MU_PG_FOLLOW});
     }
 }
 
@@ -290,7 +423,7 @@ mu_pg_server_seal(struct mu_pg_agent *agent)
 {
     const char *pgdata = agent->params.pgdata;
 
-    return mu_pg_server_configure(agent, MU_PG_SENTINEL, false) &&
+    return mu_pg_server_configure(agent, &(struct mu_pg_step){.action = MU_PG_DETACH}) &&
            (mu_pg_has_file(agent, pgdata, "standby.signal") ||
             mu_pg_write_file(agent, pgdata, "standby.signal", ""));
 }
@@ -298,6 +431,7 @@ mu_pg_server_seal(struct mu_pg_agent *agent)
 bool
 mu_pg_server_promote(struct mu_pg_agent *agent)
 {
-    return mu_pg_run_tool(agent, (const char *[]){"pg_ctl", "promote", "--no-wait", "-D",
+    return mu_pg_restore_reserve_timelines(agent) &&
+           mu_pg_run_tool(agent, (const char *[]){"pg_ctl", "promote", "--no-wait", "-D",
                                                   agent->params.pgdata, NULL});
 }

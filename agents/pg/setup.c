@@ -77,8 +77,8 @@ mu_pg_show(struct mu_pg_setup *setup, const char *name)
     return last ? last + 1 : text;
 }
 
-char *
-mu_pg_query(struct mu_pg_setup *setup, const char *sql)
+static char *
+query_run(struct mu_pg_setup *setup, const char *sql, bool is_optional)
 {
     static const char *const keys[] = {"host", "port", "dbname", NULL};
     static const char options[] =
@@ -96,6 +96,10 @@ mu_pg_query(struct mu_pg_setup *setup, const char *sql)
     }
     connection = PQconnectdbParams(
         keys, (const char *[]){lines[SOCKET_LINE], lines[PORT_LINE], options, NULL}, 1);
+    if (PQstatus(connection) != CONNECTION_OK && is_optional) {
+        PQfinish(connection);
+        return NULL;
+    }
     if (PQstatus(connection) != CONNECTION_OK) {
         MU_PG_FAIL(
             setup,
@@ -110,6 +114,18 @@ mu_pg_query(struct mu_pg_setup *setup, const char *sql)
     PQclear(result);
     PQfinish(connection);
     return text;
+}
+
+char *
+mu_pg_query(struct mu_pg_setup *setup, const char *sql)
+{
+    return query_run(setup, sql, false);
+}
+
+char *
+mu_pg_try_query(struct mu_pg_setup *setup, const char *sql)
+{
+    return setup->pid > 0 ? query_run(setup, sql, true) : NULL;
 }
 
 static struct mu_nss_user
@@ -205,6 +221,7 @@ server_stop(struct mu_pg_setup *setup)
 static void
 node_inspect(struct mu_pg_setup *setup)
 {
+    mu_field_set(setup->reply, "quorum", json_true());
     mu_pg_setup_check_node(setup);
     mu_pg_setup_prepare_files(setup);
     mu_pg_setup_claim_files(setup);
@@ -287,6 +304,9 @@ action_run(struct mu_pg_setup *setup)
         {"release", NULL, mu_pg_setup_release_files, false},
         {"start", server_start, server_promote, false},
         {"clear", state_remove, NULL, false},
+        {"read-settings", NULL, mu_pg_setup_read_settings, true},
+        {"compare-settings", NULL, mu_pg_setup_compare_settings, true},
+        {"apply-settings", NULL, mu_pg_setup_apply_settings, false},
     };
     const struct row *row =
         MU_FIND(one, rows, MU_COUNT(rows), mu_field_text_equals(setup->task, "action", one->name));

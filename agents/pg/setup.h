@@ -2,7 +2,8 @@
 #ifndef MU_AGENTS_PG_SETUP_H
 #define MU_AGENTS_PG_SETUP_H
 
-/* Setup: runs one action of "muster protect postgresql" or "muster unprotect" on this node.
+/* Setup: runs one action of "muster protect postgresql", "muster unprotect" or "muster postgresql"
+ * on this node.
  *
  * The task is a JSON object on standard input:
  *
@@ -56,6 +57,8 @@ bool mu_pg_unit_has(struct mu_pg_setup *setup, const char *unit, const char *pro
 char *mu_pg_show(struct mu_pg_setup *setup, const char *name);
 /* Returns the first value of the result, or "". */
 char *mu_pg_query(struct mu_pg_setup *setup, const char *sql);
+/* The same, but returns null if there is no connection. */
+char *mu_pg_try_query(struct mu_pg_setup *setup, const char *sql);
 
 /* setup_files.c */
 
@@ -69,6 +72,9 @@ const char *mu_pg_get_config(struct mu_pg_setup *setup);
 bool mu_pg_exists(struct mu_pg_setup *setup, const char *name_in_pgdata);
 bool mu_pg_is_debian(const struct mu_pg_setup *setup);
 void mu_pg_setup_require_writable(struct mu_pg_setup *setup, const char *directory);
+/* Keeps a backup, and follows a symbolic link. No file is more accessible than the primary's. */
+void mu_pg_setup_change_file(struct mu_pg_setup *setup, const char *path, const char *text,
+                             const char *summary);
 void mu_pg_setup_export_files(struct mu_pg_setup *setup);
 /* The changes that do not disturb a running server. */
 void mu_pg_setup_prepare_files(struct mu_pg_setup *setup);
@@ -84,5 +90,13 @@ void mu_pg_setup_find_server(struct mu_pg_setup *setup);
 void mu_pg_setup_check_restart(struct mu_pg_setup *setup);
 void mu_pg_setup_describe_source(struct mu_pg_setup *setup);
 void mu_pg_setup_check_node(struct mu_pg_setup *setup);
+/* Returns whether the data is that of a primary after a clean shutdown. */
+bool mu_pg_setup_is_shut_down(struct mu_pg_setup *setup);
+
+/* setup_settings.c */
+
+void mu_pg_setup_read_settings(struct mu_pg_setup *setup);
+void mu_pg_setup_compare_settings(struct mu_pg_setup *setup);
+void mu_pg_setup_apply_settings(struct mu_pg_setup *setup);
 
 #endif /* MU_AGENTS_PG_SETUP_H */

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "agents/pg/setup.h"
+#include "agents/pg/syntax.h"
 #include "base/array.h"
 #include "base/ip.h"
 #include "sys/atomic_file.h"
@@ -105,9 +106,9 @@ file_write(struct mu_pg_setup *setup, const char *path, const char *text, mode_t
     }
 }
 
-/* Keeps a backup, and follows a symbolic link. No file is more accessible than the primary's. */
-static void
-file_change(struct mu_pg_setup *setup, const char *path, const char *text, const char *summary)
+void
+mu_pg_setup_change_file(struct mu_pg_setup *setup, const char *path, const char *text,
+                        const char *summary)
 {
     const char *old = mu_pg_load(setup, path);
     char *resolved = mu_arena_new(setup->arena, char, PATH_MAX);
@@ -158,7 +159,7 @@ static void
 lines_remove(struct mu_pg_setup *setup, const char *path, const char *pattern, const char *summary)
 {
     if (access(path, F_OK) == 0) {
-        file_change(setup, path, lines_filter(setup, path, pattern), summary);
+        mu_pg_setup_change_file(setup, path, lines_filter(setup, path, pattern), summary);
     }
 }
 
@@ -254,7 +255,9 @@ mu_pg_setup_export_files(struct mu_pg_setup *setup)
         for (char **path = mu_pg_glob(setup, mu_pg_dirname(setup, setup->config),
                                       "{pg_*.conf,postgresql*.conf,conf.d/*.conf,environment}");
              *path; path++) {
-            file_export(setup, files, *path, mu_pg_load(setup, *path));
+            if (fnmatch(MU_PG_LOCAL_GLOB, *path, 0) != 0) {
+                file_export(setup, files, *path, mu_pg_load(setup, *path));
+            }
         }
         file_export(setup, files, setup->config, config_make(setup, &summary));
     }
@@ -291,15 +294,16 @@ mu_pg_setup_prepare_files(struct mu_pg_setup *setup)
     }
     json_object_foreach(is_kept ? NULL : files, path, value)
     {
-        file_change(setup, path, json_string_value(value), "replace with the primary's file");
+        mu_pg_setup_change_file(setup, path, json_string_value(value),
+                                "replace with the primary's file");
     }
     if (!setup->is_configured && (is_kept || (is_standby && !setup->config))) {
         text = config_make(setup, &summary);
-        file_change(setup, mu_pg_get_config(setup), text, summary);
+        mu_pg_setup_change_file(setup, mu_pg_get_config(setup), text, summary);
     }
     if (is_kept || (is_standby && !json_object_get(files, hba))) {
         text = hba_make(setup, hba, &summary);
-        file_change(setup, hba, text, summary);
+        mu_pg_setup_change_file(setup, hba, text, summary);
     }
 }
 
@@ -309,16 +313,17 @@ start_mode_write(struct mu_pg_setup *setup, const char *mode)
     if (mu_pg_is_debian(setup)) {
         const char *path = mu_pg_join(setup, mu_pg_dirname(setup, setup->config), "start.conf");
 
-        file_change(setup, path,
-                    mu_text_make(setup->arena, "%s\n%s", mode, lines_filter(setup, path, "[!#]*")),
-                    mu_text_make(setup->arena, "set to \"%s\"", mode));
+        mu_pg_setup_change_file(
+            setup, path,
+            mu_text_make(setup->arena, "%s\n%s", mode, lines_filter(setup, path, "[!#]*")),
+            mu_text_make(setup->arena, "set to \"%s\"", mode));
     }
 }
 
 void
 mu_pg_setup_claim_files(struct mu_pg_setup *setup)
 {
-    start_mode_write(setup, "disabled");
+    start_mode_write(setup, "manual");
     lines_remove(setup, mu_pg_get_config(setup), "*([ \t])include *# added by pgsql RA*",
                  "remove the include lines of the agent pgsql");
 }
@@ -336,12 +341,17 @@ mu_pg_setup_release_files(struct mu_pg_setup *setup)
     mu_pg_setup_check_restart(setup);
     lines_remove(setup, mu_pg_show(setup, "hba_file"), "*" MARK "*",
                  "remove the lines for muster_replication");
-    lines_remove(setup, path,
-                 "@(synchronous_standby_names|primary_conninfo|primary_slot_name)[ =]*",
-                 "remove synchronous_standby_names, primary_conninfo and primary_slot_name");
+    mu_pg_setup_change_file(
+        setup, path,
+        mu_pg_syntax_select_lines(setup->arena, mu_pg_load(setup, path), MU_PG_OWNER_USER),
+        "remove synchronous_standby_names, primary_conninfo and the agent's other settings");
+    /* A start as a standby would empty the unlogged tables. */
+    if (!setup->is_preview && setup->pid == 0 && mu_pg_setup_is_shut_down(setup)) {
+        (void)unlink(MU_PG_DATA(setup, "standby.signal"));
+    }
     for (size_t i = 0; i < MU_COUNT(names); i++) {
         if (*mu_pg_show(setup, names[i])) {
-            file_change(
+            mu_pg_setup_change_file(
                 setup, path,
                 mu_text_make(setup->arena, "%s\n%s = ''\n", mu_pg_load(setup, path), names[i]),
                 mu_text_make(setup->arena, "override any other %s", names[i]));

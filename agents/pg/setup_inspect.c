@@ -177,6 +177,22 @@ control_read(struct mu_pg_setup *setup, const char *label)
                          "\n");
 }
 
+bool
+mu_pg_setup_is_shut_down(struct mu_pg_setup *setup)
+{
+    return mu_text_equal(control_read(setup, "cluster state:"), "shut down");
+}
+
+static bool
+is_failover_slot(struct mu_pg_setup *setup, const char *name)
+{
+    const char *names = mu_pg_try_query(
+        setup,
+        "SELECT ' ' || string_agg(slot_name, ' ') || ' ' FROM pg_replication_slots s WHERE to_json(s) ->> 'failover' = 'true'");
+
+    return names && strstr(names, mu_text_make(setup->arena, " %s ", name));
+}
+
 /* A copy takes two senders, and each promotion replaces the slots. */
 static void
 settings_check(struct mu_pg_setup *setup)
@@ -189,12 +205,15 @@ settings_check(struct mu_pg_setup *setup)
         MU_PG_FAIL(setup, "wal_level = minimal allows no replication; set it to replica");
     }
     for (char **slot = mu_pg_glob(setup, setup->pgdata, "pg_replslot/*"); *slot; slot++) {
-        if (fnmatch("@(muster|pg_basebackup)_*", basename(*slot), FNM_EXTMATCH) != 0) {
+        if (fnmatch("@(muster|pg_basebackup)_*", basename(*slot), FNM_EXTMATCH) == 0) {
+            continue;
+        }
+        needed++;
+        if (!is_failover_slot(setup, basename(*slot))) {
             mu_pg_append(
                 setup, "warnings",
                 "slot \"%s\" does not fail over; if a standby on these nodes used it, drop it afterwards, or it fills the disk",
                 basename(*slot));
-            needed++;
         }
     }
     for (size_t i = 0; i < MU_COUNT(limits); i++) {
@@ -263,8 +282,8 @@ clients_check(struct mu_pg_setup *setup)
     }
     mu_pg_append(
         setup, "warnings",
-        "no line of %s admits clients from other machines; add one such as \"host all all samenet scram-sha-256\"%s",
-        path, setup->is_configured ? " on every node" : " first, or later on every node");
+        "no line of %s admits clients from other machines; add one such as \"host all all samenet scram-sha-256\", and afterwards run \"muster postgresql reload\"",
+        path);
 }
 
 static void
@@ -278,7 +297,7 @@ risks_check(struct mu_pg_setup *setup)
         if (!setup->is_configured && *mu_pg_glob(setup, *path, MU_PG_UNLOGGED_GLOB)) {
             mu_pg_append(
                 setup, "risks",
-                "database \"%s\" has unlogged tables (see \\dt+ in psql), which the takeover and every later restart empty; run ALTER TABLE ... SET LOGGED, or use --force",
+                "database \"%s\" has unlogged tables (see \\dt+ in psql), which every switchover and failover empty; run ALTER TABLE ... SET LOGGED, or use --force",
                 setup->pid > 0 ? mu_pg_query(setup, sql) : *path);
         }
     }
@@ -287,15 +306,18 @@ risks_check(struct mu_pg_setup *setup)
     }
 }
 
-/* See mu_pg_start_server(). A value is not shown, because a command can contain a password. */
+/* See mu_pg_start_launch(). A value is not shown, because a command can contain a password. */
 static void
 overrides_check(struct mu_pg_setup *setup)
 {
     static const char *const rows[][2] = {
-        {"restore_command", ""},      {"recovery_min_apply_delay", "0"},
-        {"recovery_target", ""},      {"recovery_target_lsn", ""},
-        {"recovery_target_name", ""}, {"recovery_target_time", ""},
-        {"recovery_target_xid", ""},  {"recovery_target_timeline", "latest"},
+        {"recovery_min_apply_delay", "0"},
+        {"recovery_target", ""},
+        {"recovery_target_lsn", ""},
+        {"recovery_target_name", ""},
+        {"recovery_target_time", ""},
+        {"recovery_target_xid", ""},
+        {"recovery_target_timeline", "latest"},
     };
 
     for (size_t i = 0; !setup->is_configured && i < MU_COUNT(rows); i++) {
@@ -378,7 +400,7 @@ mu_pg_setup_describe_source(struct mu_pg_setup *setup)
 static bool
 is_unused(struct mu_pg_setup *setup)
 {
-    return (setup->pid > 0 || mu_text_equal(control_read(setup, "cluster state:"), "shut down")) &&
+    return (setup->pid > 0 || mu_pg_setup_is_shut_down(setup)) &&
            mu_pg_unused_check_files(setup->arena, setup->pgdata);
 }
 

@@ -32,17 +32,29 @@ mu_pg_sql_make_local_conninfo(struct mu_pg_agent *agent)
 PGconn *
 mu_pg_sql_connect(struct mu_pg_agent *agent, const char *conninfo, const char *more)
 {
-    const int64_t deadline_ms = mu_clock_now().ms + MU_PG_QUERY_MS;
-    PGconn *connection = PQconnectStart(
-        mu_text_make(agent->arena, "%s application_name='muster agent' %s", conninfo, more));
+    return mu_pg_sql_connect_until(agent, mu_text_make(agent->arena, "%s %s", conninfo, more),
+                                   mu_clock_now().ms + MU_PG_QUERY_MS);
+}
+
+/* libpq shows the SQLSTATE of a failed login only in its verbose message. Class 58 is an error
+ * of the system, except for a mistyped library. */
+PGconn *
+mu_pg_sql_connect_until(struct mu_pg_agent *agent, const char *conninfo, int64_t deadline_ms)
+{
+    PGconn *connection =
+        PQconnectStart(mu_text_make(agent->arena, "%s application_name='muster agent'", conninfo));
     PostgresPollingStatusType status =
         PQstatus(connection) == CONNECTION_BAD ? PGRES_POLLING_FAILED : PGRES_POLLING_WRITING;
 
+    (void)PQsetErrorVerbosity(connection, PQERRORS_VERBOSE);
+    agent->has_system_error = false;
     while (status != PGRES_POLLING_OK) {
         const struct pollfd input = {PQsocket(connection),
                                      status == PGRES_POLLING_READING ? POLLIN : POLLOUT, 0};
 
         if (status == PGRES_POLLING_FAILED) {
+            agent->has_system_error = strstr(PQerrorMessage(connection), ":  58") &&
+                                      !strstr(PQerrorMessage(connection), "dfmgr.c");
             (void)mu_pg_fail(agent, "%s", PQerrorMessage(connection));
         } else if (!mu_pg_wait(agent, input, deadline_ms)) {
             (void)mu_pg_fail(agent, "cannot connect to the server at %s: %s", PQhost(connection),
@@ -121,11 +133,10 @@ mu_pg_sql_query(struct mu_pg_agent *agent, PGconn **connection, int64_t timeout_
     return (struct mu_pg_rows){0};
 }
 
-bool
-mu_pg_sql_set_slots(struct mu_pg_agent *agent, mu_pg_nodes nodes)
+const char *
+mu_pg_sql_format_slots(struct mu_pg_agent *agent, mu_pg_nodes nodes)
 {
     const char *list = "";
-    const char *others;
 
     for (mu_pg_nodes rest = nodes; rest; rest &= rest - 1) {
         list = mu_text_make(agent->arena, "%s%s%s", list, *list ? "," : "",
@@ -133,9 +144,17 @@ mu_pg_sql_set_slots(struct mu_pg_agent *agent, mu_pg_nodes nodes)
                                                    agent->names.items[__builtin_ctzll(rest)],
                                                    agent->facts.cluster.record.term));
     }
-    others = mu_text_make(
+    return list;
+}
+
+bool
+mu_pg_sql_set_slots(struct mu_pg_agent *agent, mu_pg_nodes nodes)
+{
+    const char *list = mu_pg_sql_format_slots(agent, nodes);
+    const char *others = mu_text_make(
         agent->arena,
         "FROM pg_replication_slots WHERE " MU_PG_OWN_SLOT " AND slot_name <> ALL ('{%s}')", list);
+
     return mu_pg_sql_query(agent, &agent->sql, MU_PG_QUERY_MS,
                            "SELECT pg_terminate_backend(active_pid, 2000) %s;"
                            "SELECT pg_drop_replication_slot(slot_name) %s;"
@@ -198,10 +217,18 @@ mu_pg_sql_find_hazards(struct mu_pg_agent *agent, struct mu_pg_hazards *ret_haza
         " (SELECT min(application_name) FROM pg_stat_replication WHERE sync_priority > 0"
         "  AND state = 'streaming' AND NOT"
         "  EXISTS (SELECT FROM pg_replication_slots WHERE active_pid = pid AND " MU_PG_OWN_SLOT
-        "))",
+        ")),"
+        " (SELECT count(*) FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend' AND NOT pg_is_in_recovery())"
+        "  >= current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int"
+        "  - coalesce(current_setting('reserved_connections', true)::int, 0)",
         agent->free_bytes / 4);
 
     *ret_hazards = (struct mu_pg_hazards){0};
+    if (rows.count > 0 && *rows.items[0][4] == 't') {
+        mu_errbuf_set(
+            &ret_hazards->problem,
+            "the primary refuses new clients, because all connections are in use; see pg_stat_activity, or raise max_connections");
+    }
     if (rows.count > 0 && *rows.items[0][0]) {
         mu_errbuf_set(
             &ret_hazards->problem,

@@ -74,7 +74,7 @@ config_option_make(struct mu_pg_agent *agent)
 }
 
 bool
-mu_pg_start_server(struct mu_pg_agent *agent)
+mu_pg_start_launch(struct mu_pg_agent *agent)
 {
     const char *pgdata = agent->params.pgdata;
     const char *argv[ARGUMENTS_MAX] = {
@@ -90,8 +90,7 @@ mu_pg_start_server(struct mu_pg_agent *agent)
     pid_t pid;
     int fd;
 
-    if (!mu_pg_process_stop_server(agent, MU_PG_TOOL_MS) || !mu_pg_server_seal(agent) ||
-        !mu_pg_identity_write_service(agent)) {
+    if (!mu_pg_identity_write_service(agent)) {
         return false;
     }
     /* After a reboot, its process ID can belong to another process of the user. */
@@ -113,6 +112,41 @@ mu_pg_start_server(struct mu_pg_agent *agent)
     (void)close(fd);
     agent->started_pid = pid > 0 ? pid : 0;
     return pid > 0 || mu_pg_fail(agent, "cannot run %s: %s", spawn.path, strerror(-pid));
+}
+
+bool
+mu_pg_start_server(struct mu_pg_agent *agent)
+{
+    mu_pg_restore_release_timelines(agent);
+    return mu_pg_process_stop_server(agent, MU_PG_TOOL_MS) && mu_pg_server_seal(agent) &&
+           mu_pg_start_launch(agent);
+}
+
+bool
+mu_pg_start_resume(struct mu_pg_agent *agent, const struct mu_pg_step *step)
+{
+    const char *path = mu_pg_make_path(agent, agent->params.pgdata, "standby.signal");
+
+    return mu_pg_save_local(agent, &step->local) && mu_pg_server_configure(agent, step) &&
+           (unlink(path) == 0 ||
+            mu_pg_fail(agent, "cannot delete %s: %s", path, strerror(errno))) &&
+           mu_pg_sync_file(agent, agent->params.pgdata, ".") && mu_pg_start_launch(agent);
+}
+
+/* If a start has failed before it touched the data, and no standby can take over, the next attempt
+ * can resume too. */
+static void
+floor_restore(struct mu_pg_agent *agent)
+{
+    const struct mu_pg_facts *facts = &agent->facts;
+    struct mu_pg_local local = facts->local;
+
+    if (facts->progress.is_resuming && mu_pg_server_read_control(agent) && agent->clean_ms != 0 &&
+        local.floor == facts->server.checkpoint + 1 &&
+        !(facts->cluster.record.holders & mu_pg_policy_select_nodes(facts, MU_PG_PHASE_STANDBY))) {
+        local.floor--;
+        (void)mu_pg_save_local(agent, &local);
+    }
 }
 
 static bool
@@ -140,6 +174,7 @@ configuration_check(struct mu_pg_agent *agent, bool *ret_has_new_limit)
 static const char *
 fatal_message_find(struct mu_pg_agent *agent)
 {
+    static const char refusal[] = "FATAL:  the database system is";
     char *text = mu_arena_new(agent->arena, char, LOG_TAIL_SIZE + 1);
     const int fd = open(agent->params.logfile, O_RDONLY | O_CLOEXEC);
     const char *found;
@@ -149,7 +184,10 @@ fatal_message_find(struct mu_pg_agent *agent)
         (void)close(fd);
     }
     found = strstr(text, "PANIC: ");
-    found = found ? found : strstr(text, "FATAL: ");
+    /* A client that comes too early causes such a message too. */
+    for (const char *at = text; !found && (at = strstr(at, "FATAL: ")); at++) {
+        found = strncmp(at, refusal, strlen(refusal)) != 0 ? at : NULL;
+    }
     return found ? mu_text_make(agent->arena, " (%.*s)", (int)strcspn(found, "\n"), found) : "";
 }
 
@@ -167,11 +205,12 @@ mu_pg_start_check_result(struct mu_pg_agent *agent)
         return true;
     }
     agent->started_pid = 0;
+    floor_restore(agent);
     if (!configuration_check(agent, &has_new_limit)) {
         agent->facts.server.failed_starts = 1;
         return false;
     }
-    if (has_new_limit) {
+    if (has_new_limit && agent->facts.server.has_signal) {
         return true;
     }
     /* The postmaster writes this file once it has its certificates, libraries and sockets. */

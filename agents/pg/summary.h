@@ -11,6 +11,8 @@
 
 #define MU_PG_SCORE_NEVER "-INFINITY"
 #define MU_PG_SCORE_PRIMARY "1010"
+#define MU_PG_HUNG_TEXT \
+    "the server's storage completes no flush; check the disks of pgdata and pg_wal"
 
 /* A null text deletes its attribute. */
 struct mu_pg_summary {
@@ -19,6 +21,8 @@ struct mu_pg_summary {
     const char *readable;
     const char *state;
     const char *required;
+    const char *quorum;
+    const char *loss;
     const char *lag;
     const char *progress;
     const char *problem;
@@ -34,6 +38,9 @@ struct mu_pg_summary_context {
 
 struct mu_pg_summary mu_pg_summary_make(const struct mu_pg_summary_context *context,
                                         const struct mu_pg_facts *facts);
+
+/* Returns whether this standby's logical failover slots are not those of the primary. */
+bool mu_pg_summary_lacks_slots(const struct mu_pg_facts *facts);
 
 /* Returns why the node cannot be promoted, with the remedy; null if it can, or is only starting. */
 const char *mu_pg_summary_explain_obstacle(const struct mu_pg_summary_context *context,

@@ -11,10 +11,13 @@
 #include <unistd.h>
 
 #include "agents/pg/agent.h"
+#include "agents/pg/turn.h"
 
 enum {
     PAUSE_MIN_MS = 10,
     PAUSE_MAX_MS = 250,
+    STEADY_PAUSE_MS = 1000,
+    SWITCHOVER_MS = 400,
     RETRY_MIN_MS = 50,
     RETRY_MAX_MS = 5000,
     COPY_RETRY_MAX_MS = 600000,
@@ -34,7 +37,6 @@ static struct {
     int64_t error_since_ms;
     int64_t floor_ms, reviewed_ms, scan_at_ms;
     bool has_unlogged_tables;
-    struct mu_pg_hazards hazards;
     int64_t awaited_ms; /* When the synchronous standbys were changed; 0: that has taken effect. */
     bool has_role;
     bool is_state_unwritable;
@@ -50,6 +52,8 @@ static const char *const action_texts[MU_PG_REFUSE + 1] = {
     [MU_PG_COPY] = "copying the data from the primary",
     [MU_PG_SET_SLOTS] = "updating the replication slots",
     [MU_PG_AWAIT] = "changing the synchronous standbys",
+    [MU_PG_CATCH_UP] = "fetching the last WAL from another standby",
+    [MU_PG_RESUME] = "starting the server as the primary, after its clean shutdown",
     [MU_PG_PROMOTE] = "promoting the server",
 };
 
@@ -76,6 +80,7 @@ term_announce(struct mu_pg_agent *agent, uint64_t term)
     struct mu_pg_report report = mu_pg_summary_make(&context, &agent->facts).report;
 
     report.term = term;
+    report.port = agent->postmaster.port;
     return mu_pg_cluster_set(agent, "postgresql",
                              mu_pg_encode(agent->arena, &agent->names, MU_PG_REPORT, &report));
 }
@@ -104,13 +109,16 @@ step_perform(struct mu_pg_agent *agent, const struct mu_pg_step *step)
     case MU_PG_STORE:
         return record_store(agent, &step->record);
     case MU_PG_CLAIM:
-        progress->claimed_term =
-            term_announce(agent, step->record.term) && record_store(agent, &step->record)
-                ? step->record.term
-                : 0;
+        progress->claimed_term = mu_pg_restore_note_record(agent, &step->record) &&
+                                         term_announce(agent, step->record.term) &&
+                                         record_store(agent, &step->record)
+                                     ? step->record.term
+                                     : 0;
+        progress->is_resuming = progress->claimed_term != 0 && step->is_resuming;
         return progress->claimed_term != 0;
     case MU_PG_FORCE:
-        return record_store(agent, &step->record) && mu_pg_save_local(agent, &step->local) &&
+        return mu_pg_restore_note_record(agent, &step->record) &&
+               record_store(agent, &step->record) && mu_pg_save_local(agent, &step->local) &&
                mu_pg_cluster_set(agent, "force-promote", NULL);
     case MU_PG_DISMISS:
         return mu_pg_cluster_set(agent, "force-promote", NULL);
@@ -121,11 +129,14 @@ step_perform(struct mu_pg_agent *agent, const struct mu_pg_step *step)
         return mu_pg_server_seal(agent) && mu_pg_save_local(agent, &local);
     case MU_PG_START:
         return mu_pg_start_server(agent);
+    case MU_PG_RESUME:
+        return mu_pg_start_resume(agent, step);
     case MU_PG_DETACH:
-        return mu_pg_server_configure(agent, MU_PG_SENTINEL, false);
+    case MU_PG_CATCH_UP:
+        progress->donor = step->nodes;
+        return mu_pg_server_configure(agent, step);
     case MU_PG_FOLLOW:
-        return mu_pg_save_local(agent, &step->local) &&
-               mu_pg_server_configure(agent, MU_PG_SENTINEL, true);
+        return mu_pg_save_local(agent, &step->local) && mu_pg_server_configure(agent, step);
     case MU_PG_REWIND:
         return mu_pg_repair_rewind(agent, step);
     case MU_PG_COPY:
@@ -136,7 +147,7 @@ step_perform(struct mu_pg_agent *agent, const struct mu_pg_step *step)
         *progress = (struct mu_pg_progress){.claimed_term = progress->claimed_term};
         mu_pg_sql_close(&agent->checkpoint);
         loop.awaited_ms = mu_clock_now().ms;
-        return mu_pg_server_configure(agent, step->nodes, false);
+        return mu_pg_server_configure(agent, step);
     case MU_PG_CHECKPOINT:
         return checkpoint_begin(agent);
     case MU_PG_SET_BARRIER:
@@ -150,6 +161,37 @@ step_perform(struct mu_pg_agent *agent, const struct mu_pg_step *step)
         break;
     }
     return true;
+}
+
+static const char *
+text_join(struct mu_pg_agent *agent, const char *text, const char *separator, const char *more)
+{
+    return !more || !*more ? text
+                           : mu_text_make(agent->arena, "%s%s%s", text ? text : "",
+                                          text ? separator : "", more);
+}
+
+static void
+hazards_add(struct mu_pg_agent *agent, struct mu_pg_summary *summary)
+{
+    static const char also[] = "; also, ";
+
+    summary->notice = text_join(agent, summary->notice, also, mu_pg_repair_describe_saved(agent));
+    for (size_t i = 0; i < MU_PG_TOPICS_COUNT; i++) {
+        summary->problem = text_join(agent, summary->problem, also, agent->hazards[i].problem.text);
+        summary->notice = text_join(agent, summary->notice, also, agent->hazards[i].notice.text);
+    }
+    if (agent->facts.server.is_streaming && !mu_pg_identity_has_service(agent)) {
+        summary->notice = text_join(
+            agent, summary->notice, also,
+            "the server was started by hand or by an older release, so a backup of it could replicate in its name; put the node in standby once");
+    }
+    summary->loss =
+        text_join(agent,
+                  loop.has_unlogged_tables
+                      ? "the rows of unlogged tables (to keep them, run ALTER TABLE ... SET LOGGED)"
+                      : NULL,
+                  " and ", agent->left_slots.text);
 }
 
 static void
@@ -168,25 +210,15 @@ summary_publish(struct mu_pg_agent *agent, const char *error)
                                    .progress = mu_text_make(agent->arena, "%d", agent->percent)};
     }
     summary.report.backlog = agent->backlog;
-    summary.report.port = summary.report.phase == MU_PG_PHASE_PRIMARY ? agent->postmaster.port : 0;
+    summary.report.port = summary.report.phase >= MU_PG_PHASE_STANDBY ? agent->postmaster.port : 0;
+    memcpy(summary.report.settings, agent->settings, sizeof(agent->settings));
     summary.problem = error ? mu_arena_strdup(agent->arena, error) : summary.problem;
-    summary.notice = mu_pg_repair_describe_saved(agent);
     if (*agent->invalid.text && (!summary.problem || error)) {
         summary.problem = agent->invalid.text;
     }
-    if (!summary.problem && *loop.hazards.problem.text) {
-        summary.problem = loop.hazards.problem.text;
-    }
-    if (!summary.notice && *loop.hazards.notice.text) {
-        summary.notice = loop.hazards.notice.text;
-    }
-    if (!summary.notice && loop.has_unlogged_tables) {
-        summary.notice =
-            "unlogged tables are not replicated, and every failover or restart empties them; to keep one, run ALTER TABLE ... SET LOGGED";
-    }
-    if (!summary.notice && agent->facts.server.is_streaming && !mu_pg_identity_has_service(agent)) {
-        summary.notice =
-            "the server was started by hand or by an older release, so a backup of it could replicate in its name; put the node in standby once";
+    hazards_add(agent, &summary);
+    if (agent->facts.server.is_hung) { /* The monitor publishes the same text. */
+        summary.problem = MU_PG_HUNG_TEXT;
     }
     (void)mu_pg_cluster_publish(agent, &summary);
 }
@@ -199,7 +231,7 @@ mu_pg_supervisor_write_heartbeat(void)
     (void)!pwrite(loop.lock_fd, &now_ms, sizeof(now_ms), 0);
 }
 
-/* A standby gives up waiting for the primary of a past term. */
+/* A standby gives up waiting for a primary that is being replaced. */
 static bool
 on_wait(struct mu_pg_agent *agent)
 {
@@ -212,7 +244,8 @@ on_wait(struct mu_pg_agent *agent)
         summary_publish(agent, NULL);
     }
     agent->arena = arena;
-    return agent->view.record.term <= agent->facts.cluster.record.term;
+    return agent->view.record.term <= agent->facts.cluster.record.term &&
+           (!agent->view.record.ballot || agent->facts.cluster.record.ballot);
 }
 
 /* A long copy that fails must not load the primary all the time. */
@@ -269,7 +302,11 @@ housekeeping_run(struct mu_pg_agent *agent)
     const uint64_t reached = is_primary ? server->checkpoint : server->position;
     struct mu_pg_local local = agent->facts.local;
 
+    mu_pg_server_unblock_standby(agent);
     mu_pg_server_renew_identity(agent);
+    mu_pg_restore_catch_up(agent);
+    mu_pg_logical_update(agent);
+    mu_pg_settings_update(agent);
     if (is_primary && server->is_responding && !loop.has_role) {
         loop.has_role = mu_pg_sql_ensure_role(agent);
     }
@@ -283,8 +320,8 @@ housekeeping_run(struct mu_pg_agent *agent)
     if (mu_clock_now().ms - loop.reviewed_ms >= REVIEW_INTERVAL_MS) {
         loop.reviewed_ms = mu_clock_now().ms;
         (void)mu_pg_identity_write_service(agent);
-        mu_pg_sql_find_hazards(agent, &loop.hazards);
-        mu_pg_queue_find_hazards(agent, &loop.hazards);
+        mu_pg_sql_find_hazards(agent, &agent->hazards[MU_PG_TOPIC_OTHER]);
+        mu_pg_queue_find_hazards(agent, &agent->hazards[MU_PG_TOPIC_OTHER]);
         if (is_primary && !agent->facts.progress.is_new) {
             files_scan(agent);
         }
@@ -297,22 +334,40 @@ housekeeping_run(struct mu_pg_agent *agent)
     }
 }
 
+static enum mu_pg_turn
+primary_turn_get(const struct mu_pg_cluster_facts *cluster)
+{
+    return cluster->record.primary & cluster->online
+               ? cluster->turns[__builtin_ctzll(cluster->record.primary)]
+               : MU_PG_TURN_NONE;
+}
+
 /* Returns whether a step was performed. */
 static bool
 round_run(struct mu_pg_agent *agent)
 {
     const int64_t began_ms = mu_clock_now().ms;
+    const bool was_streaming = agent->facts.server.is_streaming;
     struct mu_pg_step step;
+    bool is_observed;
 
     if (!mu_pg_start_check_result(agent)) {
         failure_note(agent, MU_PG_START, 0);
     }
     agent->error.text[0] = '\0';
-    if (!mu_pg_observe(agent)) {
+    is_observed = mu_pg_observe(agent);
+    mu_pg_storage_update(agent);
+    /* Commits wait until a standby has noticed the primary's return. */
+    if (was_streaming != agent->facts.server.is_streaming ||
+        primary_turn_get(&agent->view) == MU_PG_TURN_RUNNING) {
+        agent->active_ms = began_ms;
+    }
+    if (!is_observed) {
         const char *error = error_select(agent);
 
         if (error && agent->reply.is_connected) {
             summary_publish(agent, error);
+            mu_pg_restart_abandon(agent, error);
         }
         return false;
     }
@@ -321,6 +376,7 @@ round_run(struct mu_pg_agent *agent)
             mu_pg_archive_release_slot(agent, 0);
         }
         (void)mu_pg_cluster_publish(agent, &(struct mu_pg_summary){0});
+        (void)mu_pg_cluster_set(agent, "replication-restart", NULL);
         _exit(EXIT_SUCCESS);
     }
     step = mu_pg_policy_decide(&agent->facts);
@@ -339,7 +395,19 @@ round_run(struct mu_pg_agent *agent)
     if (began_ms - loop.awaited_ms >= ERROR_DELAY_MS) {
         summary_publish(agent, error_select(agent));
     }
-    return false;
+    return mu_pg_restart_update(agent, error_select(agent));
+}
+
+/* Returns whether no client would wait for a change that no event announces. */
+static bool
+is_steady(const struct mu_pg_facts *facts)
+{
+    const struct mu_pg_cluster_facts *cluster = &facts->cluster;
+
+    return !facts->is_promoting && !mu_pg_turn_is_pending(primary_turn_get(cluster)) &&
+           !(cluster->record.members & ~cluster->promotable & ~facts->settings.async_nodes) &&
+           (facts->server.is_quorum ||
+            (facts->server.is_streaming && facts->server.replay_delay_ms == 0));
 }
 
 /* The pause grows with the time since something has happened. */
@@ -347,8 +415,9 @@ static void
 pause_take(struct mu_pg_agent *agent)
 {
     const int64_t pause_ms = PAUSE_MIN_MS + (mu_clock_now().ms - agent->active_ms) / 8;
+    const int64_t max_ms = is_steady(&agent->facts) ? STEADY_PAUSE_MS : PAUSE_MAX_MS;
 
-    mu_pg_cluster_sleep(agent, pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS);
+    mu_pg_cluster_sleep(agent, pause_ms < max_ms ? pause_ms : max_ms);
 }
 
 _Noreturn static void
@@ -358,8 +427,13 @@ supervisor_run(struct mu_pg_agent *agent)
 
     mu_arena_init(&loop.wait_arena, MU_PG_ARENA_SIZE);
     agent->on_wait = on_wait;
-    agent->facts.is_promoting = false;
+    agent->facts.is_promoting = agent->is_abandoning = false;
     agent->facts.progress = (struct mu_pg_progress){0};
+    /* If the successor has another standby, this one must not compete with the two. */
+    if (agent->is_demoted && !agent->view.is_stopping &&
+        __builtin_popcountll(agent->view.record.holders & ~agent->facts.self) > 1) {
+        (void)poll(NULL, 0, SWITCHOVER_MS);
+    }
     while (agent->relay_fd >= 0) {
         mu_arena_reset(agent->arena);
         mu_pg_supervisor_write_heartbeat();
@@ -403,18 +477,20 @@ mu_pg_supervisor_is_alive(struct mu_pg_agent *agent)
     int64_t heartbeat_ms;
 
     return supervisor_find(agent, &heartbeat_ms) > 0 &&
-           mu_clock_now().ms - heartbeat_ms < HEARTBEAT_MAX_MS;
+           (mu_clock_now().ms - heartbeat_ms < HEARTBEAT_MAX_MS ||
+            mu_pg_has_file(agent, agent->run_directory, "hung"));
 }
 
 bool
 mu_pg_supervisor_stop(struct mu_pg_agent *agent)
 {
-    const int64_t deadline_ms = mu_clock_now().ms + MU_PG_KILL_MS;
+    const int64_t deadline_ms = mu_pg_process_make_kill_deadline(agent);
     int64_t heartbeat_ms;
 
     for (pid_t pid; (pid = supervisor_find(agent, &heartbeat_ms)) > 0;) {
         if (mu_clock_now().ms > deadline_ms) {
-            return mu_pg_fail(agent, "process %d does not exit after SIGKILL; check the storage",
+            return agent->is_abandoning ||
+                   mu_pg_fail(agent, "process %d does not exit after SIGKILL; check the storage",
                               (int)pid);
         }
         if (kill(pid, 0) < 0 && errno == EPERM) {
@@ -422,6 +498,11 @@ mu_pg_supervisor_stop(struct mu_pg_agent *agent)
         }
         (void)kill(-pid, SIGKILL);
         (void)poll(NULL, 0, 1);
+    }
+    mu_pg_set_flag(agent, "demoting", false);
+    mu_pg_set_flag(agent, "restarting", false);
+    if (!mu_pg_has_file(agent, agent->run_directory, "hung")) {
+        mu_pg_set_flag(agent, MU_PG_STORAGE_FILE, false);
     }
     return mu_pg_process_kill_tools(agent);
 }
@@ -467,6 +548,7 @@ mu_pg_supervisor_promote(struct mu_pg_agent *agent, int64_t timeout_ms)
     const int64_t began_ms = agent->active_ms = mu_clock_now().ms;
     const struct mu_pg_summary_context context = mu_pg_make_context(agent);
     int64_t healthy_ms = began_ms;
+    uint64_t position = 0;
     bool is_requested = false;
 
     agent->facts.is_promoting = true;
@@ -483,11 +565,14 @@ mu_pg_supervisor_promote(struct mu_pg_agent *agent, int64_t timeout_ms)
         }
         if (facts->server.role == MU_PG_PRIMARY && facts->server.is_responding &&
             mu_pg_policy_is_authorized(facts)) {
+            mu_pg_restore_finish_promotion(agent);
             summary_publish(agent, NULL);
             return true;
         }
         if (step.action == MU_PG_REFUSE) {
-            return mu_pg_fail(agent, "%s", mu_pg_summary_explain_obstacle(&context, facts));
+            const char *cause = mu_pg_summary_explain_obstacle(&context, facts);
+
+            return mu_pg_fail(agent, "%s", cause ? cause : "another standby has a later timeline");
         }
         if (step.action != MU_PG_WAIT && !(is_requested && step.action == MU_PG_PROMOTE) &&
             step_perform(agent, &step)) {
@@ -495,6 +580,14 @@ mu_pg_supervisor_promote(struct mu_pg_agent *agent, int64_t timeout_ms)
             agent->active_ms = mu_clock_now().ms;
             continue;
         }
+        mu_pg_server_unblock_standby(agent);
+        if (facts->cluster.record.ballot && facts->server.is_responding &&
+            facts->server.position == position && !*agent->error.text) {
+            (void)mu_pg_fail(
+                agent,
+                "no other standby confirms or supplies the last commits; check the network between the standbys");
+        }
+        position = facts->server.position;
         /* Another holder should get its turn long before the timeout. */
         healthy_ms = *agent->error.text ? healthy_ms : mu_clock_now().ms;
         if (mu_clock_now().ms - healthy_ms >= MU_PG_QUERY_MS) {

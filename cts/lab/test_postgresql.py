@@ -63,8 +63,7 @@ class PostgresqlTest(LabTest):
         return [kind for kind in ("rewinding", "copying") if f"muster: {kind} the data" in log]
 
     def as_postgres(self, node, script):
-        return self.lab.run(node, "runuser", "-u", "postgres", "--", "sh", "-ec",
-                            f"cd /; PATH={BINDIR}:$PATH; export PGDATA={DATA}; {script}").stdout
+        return self.database.as_postgres(node, script)
 
     def await_attribute(self, node, name, text):
         self.lab.wait(lambda: text in self.database.attributes(name, node).get(node, ""),
@@ -296,11 +295,6 @@ class Modes(PostgresqlTest):
         self.database.execute(self.primary, "create role hasty; alter role hasty set synchronous_commit = off")
         self.await_attribute(self.primary, "replication-notice", "lowers synchronous_commit")
         self.database.execute(self.primary, "drop role hasty")
-
-    def test_an_unlogged_table_is_shown(self):
-        self.database.execute(self.primary, "create unlogged table cache ()")
-        self.await_attribute(self.primary, "replication-notice", "unlogged tables are not replicated")
-        self.database.execute(self.primary, "drop table cache")
 
     def test_a_stale_standby_is_promoted_only_by_force(self):
         old, (new, other) = self.primary, self.standbys

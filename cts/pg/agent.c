@@ -7,6 +7,8 @@
 
 #include "cts/pg/world.h"
 
+enum { PROMOTION_WAITS_MAX = 100 };
+
 void
 cluster_read(struct node *node)
 {
@@ -51,6 +53,8 @@ server_observe(const struct node *node)
                                        .system_id = data->system_id,
                                        .followed_term = data->followed_term,
                                        .awaited = data->awaited.nodes,
+                                       .is_quorum = data->awaited.is_quorum,
+                                       .is_clean = data->is_clean,
                                        .is_edited = data->is_edited,
                                        .has_signal = data->has_signal,
                                        .is_expected = node->is_expected,
@@ -72,6 +76,7 @@ server_observe(const struct node *node)
     facts.is_commit_weak = world.is_commit_weak;
     facts.is_streaming = server->upstream != NULL;
     facts.is_replayed = !server->upstream && at == data->end;
+    facts.is_detached = data->followed_term == 0;
     facts.timeline = at->timeline;
     facts.position = at->position;
     facts.received = data->end->position;
@@ -98,6 +103,7 @@ peers_observe(const struct node *node)
 
         if (flushed) {
             facts.near |= other->bit;
+            facts.slow |= !world.is_calm && random_below(200) == 0 ? other->bit : 0;
             facts.at_barrier |=
                 flushed->position >= node->process.progress.barrier ? other->bit : 0;
         }
@@ -153,11 +159,14 @@ report_make(const struct node *node, const struct mu_pg_facts *facts)
         phase = MU_PG_PHASE_PRIMARY;
     } else if (node->server.role == MU_PG_STANDBY && node->server.is_responding) {
         phase = MU_PG_PHASE_STANDBY;
-    } else if (obstacle == MU_PG_NOT_READY) {
+    } else if (obstacle == MU_PG_NOT_READY || mu_pg_policy_can_resume(facts)) {
         phase = MU_PG_PHASE_STARTING;
     }
-    return (struct mu_pg_report){
+    struct mu_pg_report report = {
         .phase = phase, .term = node->local.stored.term, .serial = node->local.stored.serial};
+
+    mu_pg_quorum_vote(facts, &report);
+    return report;
 }
 
 static void
@@ -208,10 +217,12 @@ record_swap(struct node *node)
     node->process.is_unconfirmed = true;
     story_print(node,
                 "record term=%" PRIu64 " serial=%" PRIu64 " primary=%" PRIx64 " holders=%" PRIx64
-                " members=%" PRIx64 " timeline=%" PRIu64 " lossy=%" PRIu64 " copy=%" PRIu64 "%s%s",
+                " members=%" PRIx64 " timeline=%" PRIu64 " lossy=%" PRIu64 " copy=%" PRIu64
+                "%s%s%s%s",
                 next->term, next->serial, next->primary, next->holders, next->members,
                 next->timeline, next->lossy_term, next->copy_term, next->is_async ? " async" : "",
-                next->is_doubtful ? " doubtful" : "");
+                next->is_doubtful ? " doubtful" : "", next->is_quorum ? " quorum" : "",
+                next->ballot ? " ballot" : "");
     return true;
 }
 
@@ -229,6 +240,7 @@ record_confirm(struct node *node)
     node->local.stored = process->step.record;
     if (process->step.action == MU_PG_CLAIM) {
         process->progress.claimed_term = process->step.record.term;
+        process->progress.is_resuming = process->step.is_resuming;
     }
     return true;
 }
@@ -250,15 +262,16 @@ local_save(struct node *node)
 
 /* Safety depends on the order of the list, so the real code writes it. */
 static void
-awaited_write(struct mu_pg_standbys *list, mu_pg_nodes nodes)
+awaited_write(struct mu_pg_standbys *list, mu_pg_nodes nodes, bool is_quorum)
 {
     static struct mu_pg_names names = {{"n1", "n2", "n4", "n8"}, NODES_MAX};
     struct mu_arena arena;
 
-    if (list->nodes != nodes) {
+    if (list->nodes != nodes || list->is_quorum != is_quorum) {
         mu_arena_init(&arena, 1 << 20);
         (void)mu_pg_syntax_parse_standbys(
-            &arena, &names, mu_pg_syntax_format_standbys(&arena, &names, list, nodes), list);
+            &arena, &names, mu_pg_syntax_format_standbys(&arena, &names, list, nodes, is_quorum),
+            list);
         mu_arena_done(&arena);
     }
 }
@@ -268,16 +281,34 @@ settings_write(struct node *node)
 {
     const struct process *process = &node->process;
     const bool follows = process->step.action == MU_PG_FOLLOW;
+    const bool awaits = process->step.action == MU_PG_AWAIT || process->step.action == MU_PG_RESUME;
 
     server_disconnect(node);
     node->stalls = follows || node->server.is_responding ? 0 : node->stalls;
-    awaited_write(&node->data.awaited,
-                  process->step.action == MU_PG_AWAIT ? process->step.nodes : MU_PG_SENTINEL);
+    awaited_write(&node->data.awaited, awaits ? process->step.nodes : MU_PG_SENTINEL,
+                  process->step.is_quorum);
     node->data.is_edited = false;
     node->data.followed = follows ? primary_get(&process->base) : NULL;
     node->data.followed_term = follows ? process->base.term : 0;
-    node->process.progress =
-        (struct mu_pg_progress){.claimed_term = process->progress.claimed_term};
+    node->process.progress = (struct mu_pg_progress){.claimed_term = process->progress.claimed_term,
+                                                     .is_resuming = process->progress.is_resuming};
+    return true;
+}
+
+static bool
+donor_follow(struct node *node)
+{
+    (void)settings_write(node);
+    node->process.progress.donor = node->process.step.nodes;
+    node->data.followed = &world.nodes[__builtin_ctzll(node->process.step.nodes)];
+    node->data.followed_term = UINT64_MAX;
+    return true;
+}
+
+static bool
+signal_delete(struct node *node)
+{
+    node->data.has_signal = false;
     return true;
 }
 
@@ -403,8 +434,9 @@ barrier_set(struct node *node)
 static bool
 promotion_finish(struct node *node)
 {
-    if (node->process.step.action == MU_PG_PROMOTE) {
-        server_promote(node, node->process.base.term);
+    if (node->process.step.action != MU_PG_REFUSE) {
+        (node->process.step.action == MU_PG_RESUME ? server_resume
+                                                   : server_promote)(node, node->process.base.term);
         if (node->server.role == MU_PG_PRIMARY) {
             node->report = (struct mu_pg_report){.phase = MU_PG_PHASE_PRIMARY,
                                                  .term = node->local.stored.term,
@@ -434,6 +466,8 @@ static const struct {
     [MU_PG_AWAIT] = {"await", {settings_write}},
     [MU_PG_CHECKPOINT] = {"checkpoint", {checkpoint_begin}},
     [MU_PG_SET_BARRIER] = {"set barrier", {barrier_set}},
+    [MU_PG_CATCH_UP] = {"catch up", {donor_follow}},
+    [MU_PG_RESUME] = {"resume", {local_save, settings_write, signal_delete, promotion_finish}},
     [MU_PG_PROMOTE] = {"promote", {promotion_finish}},
     [MU_PG_REFUSE] = {"refuse", {promotion_finish}},
 };
@@ -458,6 +492,7 @@ needs_fencing(const struct node *node)
 void
 agent_decide(struct node *node)
 {
+    static struct mu_pg_facts facts; /* It is too large for the stack. */
     struct process *process = &node->process;
 
     if (process->step.action != MU_PG_WAIT) {
@@ -468,16 +503,21 @@ agent_decide(struct node *node)
         server_stop(node);
     }
     process->is_promoting &= node->server.role != MU_PG_PRIMARY;
-    struct mu_pg_facts facts = {.self = node->bit,
-                                .is_promoting = process->is_promoting,
-                                .wall_s = UINT64_C(100) * (world.tick + 1),
-                                .settings = world.settings,
-                                .cluster = node->view,
-                                .local = node->local,
-                                .server = server_observe(node),
-                                .peers = peers_observe(node),
-                                .progress = process->progress};
-
+    node->promotion_waits = process->is_promoting ? node->promotion_waits + 1 : 0;
+    if (node->promotion_waits > PROMOTION_WAITS_MAX) {
+        agent_kill(node);
+    }
+    facts.self = node->bit;
+    facts.is_promoting = process->is_promoting;
+    facts.wall_s = UINT64_C(100) * (world.tick + 1);
+    facts.nonce = world.tick + 1;
+    facts.settings = world.settings;
+    facts.cluster = node->view;
+    facts.local = node->local;
+    facts.server = server_observe(node);
+    facts.peers = peers_observe(node);
+    facts.source = (struct mu_pg_source_facts){0};
+    facts.progress = process->progress;
     node->is_expected |= node->server.is_responding;
     process->base = node->view.record;
     source_observe(node, &facts);

@@ -31,6 +31,28 @@ resource_restart(struct node *node)
     return true;
 }
 
+static bool
+clean_restart(struct node *node)
+{
+    server_shut_down(node);
+    return resource_restart(node);
+}
+
+/* The supervisor does this within a term, in a rolling restart. */
+static bool
+primary_restart(struct node *node)
+{
+    const uint64_t term = node->server.term;
+
+    if (node->server.role != MU_PG_PRIMARY || node->process.step.action != MU_PG_WAIT) {
+        return false;
+    }
+    server_shut_down(node);
+    server_start(node);
+    node->server.term = term;
+    return true;
+}
+
 /* A change that is visible but not durable is lost, and its writer gets no acknowledgment. */
 static bool
 record_revert(struct node *node)
@@ -88,6 +110,22 @@ mode_change(struct node *node)
 {
     (void)node;
     world.settings.is_async = !world.settings.is_async;
+    return true;
+}
+
+/* A demotion also ends a quorum in this way. */
+static bool
+quorum_toggle(struct node *node)
+{
+    (void)node;
+    world.settings.is_quorum = !world.settings.is_quorum;
+    return true;
+}
+
+static bool
+async_node_toggle(struct node *node)
+{
+    world.settings.async_nodes = world.settings.async_nodes ? 0 : node->bit;
     return true;
 }
 
@@ -222,7 +260,7 @@ promotion_force(struct node *node)
     return node->is_promotion_forced;
 }
 
-enum { ORDINARY_COUNT = 9 };
+enum { ORDINARY_COUNT = 13 };
 
 static const struct {
     const char *name;
@@ -231,6 +269,10 @@ static const struct {
     {"kill the agent", process_kill},
     {"kill the server", server_crash},
     {"restart", resource_restart},
+    {"clean restart", clean_restart},
+    {"restart in place", primary_restart},
+    {"change the quorum", quorum_toggle},
+    {"change async_nodes", async_node_toggle},
     {"lose an unstored change", record_revert},
     {"power cut", power_cut},
     {"power cut of all", power_cut_all},

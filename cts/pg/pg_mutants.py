@@ -16,17 +16,18 @@ sys.path[:0] = [str(Path(__file__).resolve().parents[1] / name) for name in ("si
 from mutants import STEP_S, Edit, Mutant, main
 
 POLICY = "agents/pg/policy.c"
+QUORUM = "agents/pg/quorum.c"
 UNSAFE = "(lost|overwritten|corrupt|alone)"
 BATCH = 100
 
 
-def mutant(name: str, old: str, new: str = "false", fault: str = "none") -> Mutant:
+def mutant(name: str, old: str, new: str = "false", fault: str = "none", path: str = POLICY) -> Mutant:
     """Every seed includes 'fault', a name in fault.c."""
-    return Mutant(name, UNSAFE, [Edit(POLICY, old, new)], fault)
+    return Mutant(name, UNSAFE, [Edit(path, old, new)], fault)
 
 
-def directed(name: str, case: str, old: str, new: str = "false") -> Mutant:
-    return Mutant(name, case, [Edit(POLICY, old, new)], has_unit_test=True)
+def directed(name: str, case: str, old: str, new: str = "false", path: str = POLICY) -> Mutant:
+    return Mutant(name, case, [Edit(path, old, new)], has_unit_test=True)
 
 
 MUTANTS = [
@@ -40,10 +41,10 @@ MUTANTS = [
         Edit(POLICY, "if (!server->is_applied)", "if (false)"),
         Edit(POLICY, "facts->server.is_applied &&", "")]),
     mutant("checkpointer-applied", "facts->progress.is_checkpointed", "true"),
-    mutant("covered", "standbys &= covered_select(facts);", "", fault="edit the setting"),
+    mutant("covered", "standbys &= covered_select(facts, record);", "", fault="edit the setting"),
     mutant("block", "facts->settings.blocks && record->has_replicated"),
     mutant("async-holders", "is_async ? standbys : 0", "is_async ? standbys : standbys"),
-    mutant("withdraw", "return awaited_change(facts, awaited);", "return step_make(MU_PG_AWAIT, awaited);"),
+    mutant("withdraw", "return awaited_change(facts, change);", "return change;"),
     mutant("withdraw-one-holder", "record->holders == facts->self",
            "__builtin_popcountll(record->holders) < 3", fault="split"),
     mutant("authorized", "server->role == MU_PG_PRIMARY && mu_pg_policy_is_authorized(facts)) {",
@@ -63,6 +64,27 @@ MUTANTS = [
     mutant("forced-lossy", ".lossy_term = term,", "", fault="forced promotion"),
     mutant("forced-copy", ".copy_term = record->term ? term : 0,", "", fault="forced promotion"),
     mutant("forced-torn", "facts->local.data == MU_PG_REWINDING", fault="forced promotion"),
+    # A quorum.
+    mutant("quorum-vote", "vote.action != MU_PG_CLAIM"),
+    mutant("quorum-position", "vote->position > server->received", path=QUORUM),
+    mutant("quorum-barrier", "!(holders & ~facts->self & ~facts->peers.at_barrier)", "true", path=QUORUM),
+    mutant("quorum-fresh-barrier", "facts->progress.barrier_serial == record->serial", "true", path=QUORUM),
+    mutant("quorum-withdraw", "is_withdrawing = facts->server.is_quorum ||", "is_withdrawing ="),
+    mutant("quorum-stay-detached", "&& !record->ballot;", ";"),
+    directed("quorum-unknown-end", "a_quorum_ends_in_doubt_and_after_its_setting", "local.stored.is_quorum"),
+    directed("quorum-end", "a_quorum_ends_in_doubt_and_after_its_setting", "!facts->server.is_quorum", "true", QUORUM),
+    *(directed(f"quorum-{name}", "a_promotion_needs_the_current_vote_of_a_holder", old, new, QUORUM)
+      for name, old, new in (
+        ("ballot", "vote->ballot != record.ballot", "false"),
+        ("timeline", "vote->timeline > server->timeline", "false"),
+        ("voter", "rest = record.holders &", "rest ="))),
+    *(directed(f"vote-{name}", "a_vote_is_the_final_position_of_intact_data", old, new, QUORUM) for name, old, new in (
+        ("detached", "server->is_detached", "true"), ("timeline", "server->timeline == record->timeline", "true"),
+        ("intact", "record->ballot && mu_pg_policy_is_intact(facts)", "record->ballot"))),
+    # A start without a recovery.
+    *(directed(f"resume-{name}", "only_the_last_data_of_a_primary_keeps_its_timeline", old, new) for name, old, new in (
+        ("term", "&& term == record->term", ""), ("floor", "server->checkpoint + 1;", "server->checkpoint;"),
+        ("forced", "local->floor != 0", "true"))),
     # An old record.
     mutant("forced-start", "facts->cluster.generation != facts->cluster.record.generation",
            fault="forced start"),
@@ -108,7 +130,7 @@ MUTANTS = [
     directed("strayed-claim", "a_timeline_from_a_promotion_by_hand_is_not_trusted",
              "has_strayed(facts) ||", ""),
     directed("withdraw-applied", "priorities_are_withdrawn_among_three_standbys",
-             "facts->server.is_applied ? MU_PG_AWAIT", "true ? MU_PG_AWAIT"),
+             "facts->server.is_applied ? step", "true ? step"),
     directed("async-stored", "the_asynchronous_mode_is_used_only_once_it_is_stored",
              "facts->local.stored.is_async", "true"),
     directed("async-lag", "the_asynchronous_mode_is_used_only_once_it_is_stored",
@@ -118,7 +140,7 @@ MUTANTS = [
     directed("own-commits-follow", "own_commits_are_kept_after_following_a_primary",
              "= local->has_own_commits}", "= false}"),
     directed("own-commits-promote", "own_commits_are_kept_until_all_holders_have_them",
-             "= local.has_own_commits}", "= false}"),
+             "= facts->local.has_own_commits}", "= false}"),
     directed("own-commits-barrier", "own_commits_are_kept_until_all_holders_have_them",
              "standbys && facts->progress.barrier_serial != record->serial"),
     directed("own-commits-holders", "own_commits_are_kept_until_all_holders_have_them",

@@ -51,6 +51,7 @@ server_start(struct node *node)
         return;
     }
     invariant_check(!node->data.is_torn, node, "corrupt: starts after half a rewind");
+    node->data.is_clean = false;
     node->server = (struct server){.role = node->data.has_signal ? MU_PG_STANDBY : MU_PG_PRIMARY,
                                    .replayed = node->data.checkpoint,
                                    .is_closed = world.seed % 7 == 0 && random_below(4) == 0,
@@ -78,6 +79,32 @@ server_stop(struct node *node)
     node->stalls = 0;
 }
 
+/* The second entry is the end of the checkpoint's record. */
+void
+server_shut_down(struct node *node)
+{
+    struct data *data = &node->data;
+
+    if (node->server.role == MU_PG_PRIMARY) {
+        data->checkpoint = wal_append(data->end, data->end->timeline);
+        data->end = wal_append(data->checkpoint, data->end->timeline);
+        data->is_clean = true;
+    }
+    server_stop(node);
+}
+
+static void
+term_begin(struct node *node, uint64_t term)
+{
+    node->server.term = term;
+    /* Without fencing, a superseded promotion can finish. It must then acknowledge nothing. */
+    if (term >= world.promoted_term && term >= world.waived_term) {
+        world.promoted_term = term;
+        invariant_check(!(world.guaranteed & ~commits_get(node)), node,
+                        "lost: is promoted without an acknowledged commit");
+    }
+}
+
 void
 server_promote(struct node *node, uint64_t term)
 {
@@ -88,27 +115,31 @@ server_promote(struct node *node, uint64_t term)
     node->data.end = wal_append(node->data.end, ++node->data.newest_timeline);
     node->data.has_signal = false;
     node->server.role = MU_PG_PRIMARY;
-    node->server.term = term;
-    /* Without fencing, a superseded promotion can finish. It must then acknowledge nothing. */
-    if (term >= world.promoted_term && term >= world.waived_term) {
-        world.promoted_term = term;
-        invariant_check(!(world.guaranteed & ~commits_get(node)), node,
-                        "lost: is promoted without an acknowledged commit");
-    }
+    term_begin(node, term);
+}
+
+void
+server_resume(struct node *node, uint64_t term)
+{
+    server_start(node);
+    term_begin(node, term);
 }
 
 /* Finds a loss without waiting for the failover that would show it. */
 void
 holders_check(const struct mu_pg_record *record)
 {
+    bool may_lack = record->is_quorum;
+
     if (record->is_async || record->is_doubtful || record->generation != world.generation) {
         return;
     }
     for (struct node *node = world.nodes; node < world.end; node++) {
         if ((record->holders & node->bit & ~world.altered) &&
-            (world.guaranteed & ~commits_get(node))) {
-            invariant_check(node->local.data >= MU_PG_REWINDING, node,
+            (world.guaranteed & ~commits_get(node)) && node->local.data < MU_PG_REWINDING) {
+            invariant_check(may_lack && node->bit != record->primary, node,
                             "lost: is a holder without an acknowledged commit");
+            may_lack = false;
         }
     }
 }
@@ -180,12 +211,29 @@ receiver_connect(struct node *node, struct node *source)
     server_reload_sender(node);
 }
 
+/* Without a slot, and under a name that confirms no commit. The donor can have any role by now. */
+static void
+donor_receive(struct node *node, const struct node *donor)
+{
+    struct data *data = &node->data;
+
+    if (donor->server.is_responding &&
+        wal_truncate(donor->data.end, data->end->position) == data->end) {
+        data->end = wal_truncate(donor->data.end, data->end->position + 1 + random_below(3));
+        if (donor->data.end->timeline > data->newest_timeline) {
+            data->newest_timeline = donor->data.end->timeline;
+        }
+    }
+}
+
 void
 server_receive(struct node *node)
 {
     struct node *source = node->data.followed;
 
-    if (node->server.role != MU_PG_STANDBY || !server_is_reachable(node, source)) {
+    if (node->server.role == MU_PG_STANDBY && node->data.followed_term == UINT64_MAX) {
+        donor_receive(node, source);
+    } else if (node->server.role != MU_PG_STANDBY || !server_is_reachable(node, source)) {
         server_disconnect(node);
     } else if (node->server.upstream) {
         node->data.end =
@@ -212,10 +260,21 @@ server_replay(struct node *node)
 unsigned
 server_get_priority(const struct node *primary, const struct node *standby)
 {
-    const struct mu_pg_standbys *list = &primary->data.awaited;
-    const unsigned char *place = memchr(list->order, (int)standby->index, list->count);
+    return mu_pg_syntax_get_priority(&primary->data.awaited, standby->index);
+}
 
-    return place ? (unsigned)(place - list->order) + 1 : 0;
+/* Returns the commits that 'required' senders with any priority have flushed. */
+static commit_set
+quorum_count(const struct server *server, unsigned required)
+{
+    commit_set by_count[NODES_MAX + 1] = {~UINT64_C(0)};
+
+    for (const struct sender *one = server->senders; one < server->senders + NODES_MAX; one++) {
+        for (unsigned count = NODES_MAX; one->priority > 0 && count > 0; count--) {
+            by_count[count] |= by_count[count - 1] & one->flushed->commits;
+        }
+    }
+    return by_count[required];
 }
 
 /* As in PostgreSQL's syncrep.c, a WAL sender takes the number of standbys from its own copy of the
@@ -236,6 +295,10 @@ server_reply(struct node *node)
     bool is_selected = false;
 
     own->flushed = node->data.end;
+    if (own->is_quorum && own->priority > 0) {
+        commits_acknowledge(primary, quorum_count(&primary->server, own->required), false);
+        return;
+    }
     for (unsigned priority = 1; priority < NODES_MAX && flushed; priority++) {
         for (unsigned i = 0; i < NODES_MAX && missing > 0; i++) {
             const struct sender *sender = &primary->server.senders[(first + i) % NODES_MAX];
@@ -258,8 +321,11 @@ server_reload_sender(struct node *node)
     struct node *primary = node->server.upstream;
 
     if (primary) {
-        primary->server.senders[node->index].priority = server_get_priority(primary, node);
-        primary->server.senders[node->index].required = primary->data.awaited.count;
+        struct sender *sender = &primary->server.senders[node->index];
+
+        sender->priority = server_get_priority(primary, node);
+        sender->is_quorum = primary->data.awaited.is_quorum;
+        sender->required = primary->data.awaited.count - sender->is_quorum;
     }
 }
 

@@ -77,7 +77,11 @@ node_choose(void)
 static struct node *
 redundant_primary_find(void)
 {
-    if (world.record.holders != world.all || world.record.is_async != world.settings.is_async) {
+    const bool is_quorum =
+        world.settings.is_quorum && !world.settings.is_async && world.end - world.nodes > 2;
+
+    if (world.record.holders != world.all || world.record.is_async != world.settings.is_async ||
+        world.record.is_quorum != is_quorum) {
         return NULL;
     }
     struct node *primary = &world.nodes[__builtin_ctzll(world.record.primary)];
@@ -101,6 +105,7 @@ calm_run(void)
     world.is_calm = true;
     world.is_unmanaged = false;
     world.is_commit_weak = false;
+    world.settings.async_nodes = 0;
     for (struct node *node = world.nodes; node < world.end; node++) {
         fault_repair(node);
     }
@@ -163,6 +168,7 @@ world_init(uint64_t seed)
     mu_prng_init(&world.prng, seed);
     world.end = world.nodes + 2 + random_below(NODES_MAX - 1);
     world.settings.is_async = random_below(6) == 0;
+    world.settings.is_quorum = random_below(3) != 0;
     world.settings.blocks = random_below(3) == 0;
     for (struct node *node = world.nodes; node < world.end; node++) {
         node->index = (unsigned)(node - world.nodes);
@@ -177,6 +183,19 @@ world_init(uint64_t seed)
 }
 
 static bool
+has_provable_holder(void)
+{
+    const mu_pg_nodes holders = world.record.holders & ~world.altered;
+    unsigned voters_count = 0;
+
+    for (struct node *node = world.nodes; node < world.end; node++) {
+        voters_count += (holders & node->bit) && node->server.is_responding;
+    }
+    return world.record.is_quorum ? (holders & world.record.primary) || voters_count >= 2
+                                  : holders != 0;
+}
+
+static bool
 seed_run(uint64_t seed)
 {
     world_init(seed);
@@ -187,7 +206,7 @@ seed_run(uint64_t seed)
     }
     faults_run();
     bool is_redundant = calm_run();
-    const bool may_force = !(world.record.holders & ~world.altered);
+    const bool may_force = !has_provable_holder();
 
     for (struct node *node = world.nodes; node < world.end; node++) {
         if (!is_redundant && may_force && !world.has_failed) {

@@ -7,11 +7,11 @@
  * A run depends only on its seed. The model knows which WAL each node really has; the policy sees
  * only positions and timeline numbers. cts/pg/README lists the invariants and the assumptions. */
 
-#include "agents/pg/policy.h"
+#include "agents/pg/quorum.h"
 #include "agents/pg/syntax.h"
 #include "base/prng.h"
 
-enum { NODES_MAX = 4, ENTRIES_MAX = 2048, COMMITS_MAX = 64, SYSTEM_ID = 7 };
+enum { NODES_MAX = 4, ENTRIES_MAX = 4096, COMMITS_MAX = 64, SYSTEM_ID = 7 };
 
 typedef uint64_t commit_set;
 
@@ -36,13 +36,15 @@ struct data {
     uint64_t slots_term;
     bool is_edited;
     bool has_signal;
-    bool is_torn; /* By an unfinished rewind. */
+    bool is_clean; /* Shut down as a primary. */
+    bool is_torn;  /* By an unfinished rewind. */
 };
 
 struct sender {
     const struct entry *flushed; /* Null: not connected. */
     unsigned priority;           /* 0: not synchronous. */
     unsigned required;           /* The number of standbys in its copy of the setting. */
+    bool is_quorum;              /* That copy says ANY. */
 };
 
 struct server {
@@ -77,6 +79,7 @@ struct node {
     bool is_expected;
     bool is_promotion_forced;
     bool is_eligible;
+    unsigned promotion_waits;
     uint64_t claimed_term; /* The last that the cluster has applied. */
     unsigned stalls;
     uint64_t delayed; /* Events that are rare for now. */
@@ -149,6 +152,8 @@ void holders_check(const struct mu_pg_record *record);
 unsigned server_get_priority(const struct node *primary, const struct node *standby);
 void server_start(struct node *node);
 void server_stop(struct node *node);
+void server_shut_down(struct node *node);
+void server_resume(struct node *node, uint64_t term);
 void server_promote(struct node *node, uint64_t term);
 void server_disconnect(struct node *node);
 void server_commit(struct node *node);

@@ -7,9 +7,11 @@
 
 #include "agents/pg/backlog.h"
 #include "agents/pg/peers.h"
+#include "agents/pg/quorum.h"
 #include "agents/pg/request.h"
 #include "agents/pg/summary.h"
 #include "agents/pg/syntax.h"
+#include "agents/pg/turn.h"
 
 static struct mu_arena arena;
 static struct mu_pg_names names;
@@ -50,8 +52,8 @@ START_TEST(a_new_standby_comes_first_and_all_are_awaited)
     struct mu_pg_standbys list;
 
     ck_assert(mu_pg_syntax_parse_standbys(&arena, &names, "FIRST 1 (\"a\")", &list));
-    ck_assert_str_eq(mu_pg_syntax_format_standbys(&arena, &names, &list,
-                                                  list.nodes | mu_pg_names_add(&names, "b-1")),
+    ck_assert_str_eq(mu_pg_syntax_format_standbys(
+                         &arena, &names, &list, list.nodes | mu_pg_names_add(&names, "b-1"), false),
                      "FIRST 2 (\"b-1\", \"a\")");
     ck_assert(!mu_pg_syntax_parse_standbys(&arena, &names, "FIRST 1 (\"a\", \"b\")", &list));
     ck_assert(!mu_pg_syntax_parse_standbys(&arena, &names, "*", &list));
@@ -537,6 +539,241 @@ START_TEST(own_commits_are_kept_until_all_holders_have_them)
 }
 END_TEST
 
+START_TEST(release_0_4_takes_no_standby_of_a_quorum_for_a_holder)
+{
+    static const char text[] = "primary=b holders=b quorum=a,c members=a,b,c term=7 ballot=3";
+    struct mu_pg_record record;
+
+    mu_pg_decode(&arena, &names, MU_PG_RECORD, text, &record);
+    ck_assert(record.is_quorum);
+    ck_assert_uint_eq(record.holders, record.members);
+    ck_assert_str_eq(mu_pg_encode(&arena, &names, MU_PG_RECORD, &record), text);
+}
+END_TEST
+
+START_TEST(settings_are_read_as_the_server_reads_them)
+{
+    ck_assert_str_eq(mu_pg_syntax_parse_setting(&arena, " Work_Mem 8MB# more\r\n").name,
+                     "work_mem");
+    ck_assert_str_eq(mu_pg_syntax_parse_setting(&arena, " Work_Mem 8MB# more\r\n").value, "8MB");
+    ck_assert_str_eq(mu_pg_syntax_parse_setting(&arena, "a='#''\\'\\t' # it's").value, "#''\t");
+    ck_assert_str_eq(mu_pg_syntax_parse_setting(&arena, "a = 'open\\\nb").value, "open\\");
+    ck_assert_str_eq(mu_pg_syntax_normalize_rule(&arena, " local\t \"a  #\"  all peer # x\r"),
+                     "local \"a  #\" all peer");
+    ck_assert_str_eq(mu_pg_syntax_merge_settings(&arena, "a = '1'\nb = '1'\n" MU_PG_FEEDBACK_LINE,
+                                                 "primary_conninfo = ''\nb = '2'\n"),
+                     "b = '2'\na = '1'\n");
+}
+END_TEST
+
+START_TEST(a_segment_is_fetched_from_its_last_timeline)
+{
+    static const char history[] = "1\t0/A0\treason\n\n3\t0/F0\treason\n";
+
+    ck_assert_uint_eq(mu_pg_syntax_find_timeline(history, 0xA0), 1);
+    ck_assert_uint_eq(mu_pg_syntax_find_timeline(history, 0xA1), 3);
+    ck_assert_uint_eq(mu_pg_syntax_find_timeline(history, 0xF1), 0);
+    ck_assert_str_eq(mu_pg_syntax_make_restore(&arena, "cp %%f/%f %p", "", "F", "P"), "cp %f/F P");
+    ck_assert_str_eq(
+        mu_pg_syntax_make_restore(&arena, "", "pgbackrest --stanza=a archive-push %p", "F", "P"),
+        "pgbackrest --stanza=a archive-get F P");
+    ck_assert_ptr_null(
+        mu_pg_syntax_make_restore(&arena, "", "pgbackrest archive-push %p && rm x", "F", "P"));
+}
+END_TEST
+
+static mu_pg_nodes
+flushes_play(int64_t other_ms, int64_t third_ms, int seconds)
+{
+    static struct mu_pg_peer peers[MU_PG_NODES_MAX];
+    static int64_t now_ms;
+    mu_pg_nodes slow = 0;
+
+    for (int i = 0; i < seconds; i++) {
+        for (struct mu_pg_peer *peer = peers + 1; peer <= peers + 2; peer++) {
+            peer->is_connected = peer->is_streaming = true;
+            peer->delay_ms = peer == peers + 1 ? other_ms : third_ms;
+            peer->flushed++;
+        }
+        slow = mu_pg_peers_evaluate(peers, &node, 0, now_ms += 1000).slow;
+    }
+    return slow;
+}
+
+START_TEST(a_standby_is_slow_only_beside_a_faster_one_and_for_long)
+{
+    primary_init();
+    node.cluster.record.members = node.cluster.record.holders = SELF | OTHER | THIRD;
+    ck_assert_uint_eq(flushes_play(150, 200, 20), 0);
+    ck_assert_uint_eq(flushes_play(1, 200, 4), 0);
+    ck_assert_uint_eq(flushes_play(1, 200, 2), THIRD);
+    ck_assert_uint_eq(flushes_play(1, 1, 2), THIRD);
+    ck_assert_uint_eq(flushes_play(1, 1, 1), 0);
+}
+END_TEST
+
+/* A candidate in a ballot, in which THIRD has voted with the same position. */
+static struct mu_pg_report *
+ballot_init(void)
+{
+    standby_init();
+    node.cluster.record.holders |= THIRD;
+    node.cluster.record.is_quorum = node.is_promoting = true;
+    node.cluster.record.ballot = 3;
+    node.server.received = 100;
+    node.cluster.reports[2] =
+        (struct mu_pg_report){.can_vote = true, .ballot = 3, .timeline = 2, .position = 100};
+    return &node.cluster.reports[2];
+}
+
+START_TEST(a_promotion_needs_the_current_vote_of_a_holder)
+{
+    (void)ballot_init();
+    (void)step_expect(MU_PG_CLAIM);
+    ballot_init()->position++;
+    ck_assert_uint_eq(step_expect(MU_PG_CATCH_UP).nodes, THIRD);
+    ballot_init()->ballot--;
+    (void)step_expect(MU_PG_WAIT);
+    node.cluster.reports[3] = (struct mu_pg_report){.can_vote = true, .ballot = 3};
+    (void)step_expect(MU_PG_WAIT);
+    ballot_init()->timeline++;
+    (void)step_expect(MU_PG_REFUSE);
+    ballot_init()->can_vote = false;
+    ck_assert_int_eq(mu_pg_policy_find_obstacle(&node), MU_PG_NO_VOTER);
+}
+END_TEST
+
+START_TEST(a_quorum_ends_in_doubt_and_after_its_setting)
+{
+    primary_init();
+    node.cluster.record.is_quorum = node.local.stored.is_quorum = true;
+    node.progress.barrier_serial = node.cluster.record.serial;
+    node.peers.at_barrier = OTHER;
+    ck_assert(step_expect(MU_PG_SAVE).local.stored.is_doubtful);
+    node.server.is_quorum = true;
+    ck_assert(mu_pg_quorum_decide_flag(&node, SELF | OTHER));
+}
+END_TEST
+
+static int
+score_get(void)
+{
+    const struct mu_pg_summary_context context = {&arena, &names, "db", "/data"};
+
+    return (int)strtol(mu_pg_summary_make(&context, &node).score, NULL, 10);
+}
+
+START_TEST(commits_outrank_slots_and_slots_outrank_speed)
+{
+    int delayed;
+    int lacking;
+
+    standby_init();
+    node.server.received = 200;
+    node.server.replay_delay_ms = 1000;
+    delayed = score_get();
+    node.server.replay_delay_ms = 0;
+    node.cluster.reports[1].position = 300;
+    ck_assert_int_lt(delayed, score_get());
+    node.server.failover_slots = 1;
+    node.cluster.reports[1].failover_slots = 2;
+    lacking = score_get();
+    ck_assert_int_lt(lacking, delayed);
+    node.cluster.record.is_async = true;
+    ck_assert_int_lt(score_get(), lacking);
+}
+END_TEST
+
+START_TEST(a_full_primary_yields_late_and_only_to_a_possible_successor)
+{
+    primary_init();
+    node.server.is_disk_full = true;
+    ck_assert_int_gt(score_get(), 1000);
+    node.server.full_ms = 5000;
+    ck_assert_int_lt(score_get(), 500);
+    node.cluster.record.is_quorum = true;
+    ck_assert_int_gt(score_get(), 1000);
+}
+END_TEST
+
+static bool
+has_vote(void)
+{
+    struct mu_pg_report report = {0};
+
+    mu_pg_quorum_vote(&node, &report);
+    return report.ballot != 0;
+}
+
+START_TEST(a_vote_is_the_final_position_of_intact_data)
+{
+    (void)ballot_init();
+    ck_assert(!has_vote());
+    node.server.is_detached = true;
+    node.server.is_replayed = false;
+    ck_assert(has_vote());
+    node.server.timeline--;
+    ck_assert(!has_vote());
+    node.server.timeline++;
+    node.local.floor++;
+    ck_assert(!has_vote());
+}
+END_TEST
+
+static void
+stopped_init(void)
+{
+    promotion_init();
+    node.server = (struct mu_pg_server_facts){.directory = MU_PG_DATABASE,
+                                              .system_id = 7,
+                                              .has_signal = true,
+                                              .is_clean = true,
+                                              .checkpoint = 100,
+                                              .checkpoint_timeline = 2};
+    node.local.may_write = false;
+    node.progress.claimed_term = 0;
+}
+
+START_TEST(only_the_last_data_of_a_primary_keeps_its_timeline)
+{
+    stopped_init();
+    ck_assert_uint_eq(step_expect(MU_PG_CLAIM).record.timeline, 2);
+    node.progress = (struct mu_pg_progress){.claimed_term = 5, .is_resuming = true};
+    node.local.floor = step_expect(MU_PG_RESUME).local.floor;
+    (void)step_expect(MU_PG_START);
+    stopped_init();
+    node.local.term--;
+    (void)step_expect(MU_PG_START);
+    stopped_init();
+    node.local.floor = 0;
+    node.cluster.record.copy_term = 5;
+    (void)step_expect(MU_PG_START);
+}
+END_TEST
+
+START_TEST(a_restart_takes_one_node_at_a_time_and_ends_at_a_failure)
+{
+    static const struct mu_pg_names order = {{"c", "a", "b"}, 3};
+    static const enum mu_pg_turn rows[][4] = {
+        /* This standby, the primary, the standby that comes first, and the result. */
+        {MU_PG_TURN_REQUESTED, MU_PG_TURN_IDLE, MU_PG_TURN_IDLE, MU_PG_TURN_REQUESTED},
+        {MU_PG_TURN_REQUESTED, MU_PG_TURN_REQUESTED, MU_PG_TURN_REQUESTED, MU_PG_TURN_REQUESTED},
+        {MU_PG_TURN_REQUESTED, MU_PG_TURN_REQUESTED, MU_PG_TURN_RUNNING, MU_PG_TURN_REQUESTED},
+        {MU_PG_TURN_REQUESTED, MU_PG_TURN_REQUESTED, MU_PG_TURN_DEFERRED, MU_PG_TURN_RUNNING},
+        {MU_PG_TURN_REQUESTED, MU_PG_TURN_REQUESTED, MU_PG_TURN_FAILED, MU_PG_TURN_CANCELLED},
+        {MU_PG_TURN_DEFERRED, MU_PG_TURN_REQUESTED, MU_PG_TURN_IDLE, MU_PG_TURN_DEFERRED},
+        {MU_PG_TURN_DEFERRED, MU_PG_TURN_IDLE, MU_PG_TURN_IDLE, MU_PG_TURN_RUNNING},
+    };
+
+    standby_init();
+    node.cluster.reports[1] = (struct mu_pg_report){.phase = MU_PG_PHASE_PRIMARY, .term = 5};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        memcpy(node.cluster.turns, rows[i], 3 * sizeof(rows[i][0]));
+        ck_assert_int_eq(mu_pg_turn_decide(&node, &order, 0), rows[i][3]);
+    }
+}
+END_TEST
+
 int
 main(void)
 {
@@ -575,6 +812,17 @@ main(void)
     tcase_add_test(tests, commits_without_an_unconfirmed_holder_are_kept);
     tcase_add_test(tests, own_commits_are_kept_after_following_a_primary);
     tcase_add_test(tests, own_commits_are_kept_until_all_holders_have_them);
+    tcase_add_test(tests, release_0_4_takes_no_standby_of_a_quorum_for_a_holder);
+    tcase_add_test(tests, settings_are_read_as_the_server_reads_them);
+    tcase_add_test(tests, a_segment_is_fetched_from_its_last_timeline);
+    tcase_add_test(tests, a_standby_is_slow_only_beside_a_faster_one_and_for_long);
+    tcase_add_test(tests, a_promotion_needs_the_current_vote_of_a_holder);
+    tcase_add_test(tests, a_vote_is_the_final_position_of_intact_data);
+    tcase_add_test(tests, only_the_last_data_of_a_primary_keeps_its_timeline);
+    tcase_add_test(tests, a_restart_takes_one_node_at_a_time_and_ends_at_a_failure);
+    tcase_add_test(tests, a_quorum_ends_in_doubt_and_after_its_setting);
+    tcase_add_test(tests, commits_outrank_slots_and_slots_outrank_speed);
+    tcase_add_test(tests, a_full_primary_yields_late_and_only_to_a_possible_successor);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);
