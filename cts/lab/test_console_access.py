@@ -42,6 +42,7 @@ SAMPLES = {
     "expression": "daily", "timezone": "UTC", "status.at": "1s", "why.at": "1s",
     "unit": "absent", "ip": "10.77.0.99", "check": "http://localhost/", "check-text": "ok",
     "gateway": "auto", "nic": "eth0", "read-ip": "10.77.0.98", "mode": "sync",
+    "async-nodes": "none",
     "without-standby": "block", "max-lag": "1MB", "pgdata": "/absent", "units": ["other"], "protect.nodes": "all",
     "data": ["/absent"], "disk": "/dev/absent", "disk-type": "mirror",
 }

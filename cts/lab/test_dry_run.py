@@ -21,6 +21,7 @@ EXEMPT = {
     "configure graph", "configure schema", "configure upgrade",  # They write files.
     "configure user",  # Refused: the language has something else now.
     "fence disk",  # It changes disks; see cts/tools/test_fence_disk.py.
+    "postgresql reload",  # test_postgresql_operation.py
     "mirror promote", "mirror discard", "mirror replace", "mirror grow",  # cts/vm/mirror_repair.py
     "api",  # Refuses what would change something.
     "alert test",  # Refused: it tries what is there, and changes nothing of it.

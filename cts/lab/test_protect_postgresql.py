@@ -56,6 +56,8 @@ class Debian(unittest.TestCase):
         before = self.both(state)
         for arguments, reason in (
                 ("", "missing argument"), ("--stateless", "does not apply"),
+                (f"--ip {VIP} --async-nodes node1", "the nodes of standbys"),
+                (f"--ip {VIP} --async-nodes NODE2 --without-standby block", "no standby would be left"),
                 ("--mode fast", "sync or async"), ("--max-lag much", "such as 16MB"),
                 (f"--ip {VIP} --read-ip {VIP}", "different"), ("--ip 192.0.2.2", "own address"),
                 (f"--ip {VIP} --read-ip 192.0.2.99", "in use by host"),
@@ -122,6 +124,8 @@ class Debian(unittest.TestCase):
         self.two.run(f"test -s {ETC}/pg_hba.conf.before-muster")
         self.assertEqual(self.both(f"systemctl restart postgresql; systemctl is-active {UNIT}"),
                          ["inactive"] * 2)
+        self.two.run(f"echo work_mem=8MB >{ETC}/conf.d/own.conf; muster postgresql reload")
+        self.one.run(f"grep 8MB {ETC}/conf.d/own.conf && pg_ctlcluster $(ls /etc/postgresql) main reload")
         started = self.ask(VIP, "select pg_postmaster_start_time()")
         self.assertIn("nothing to change", self.two.run(f"{PROTECT} 2>&1"))
         self.two.run(f"sed -i '/by muster/d' {HBA}")
@@ -142,10 +146,12 @@ class Debian(unittest.TestCase):
         self.one.run(PROTECT)  # Waits for the standby.
         self.one.run("muster --wait resource move postgresql node2")
         self.ask(VIP, "insert into t values (2)")
+        self.two.run(f"{PSQL} -c 'create unlogged table cache as select 7'")
         self.assertNotIn("unknown", self.one.run("muster configure verify 2>&1", check=False))
         self.two.run(f"echo synchronous_standby_names=old >>{ETC}/conf.d/own.conf")
         self.assertNotIn("stays down", self.one.run("muster unprotect postgresql --yes --wait"))
         self.assertEqual(self.ask(VIP, "show synchronous_standby_names"), "")
+        self.assertIn("7", self.two.run(f"{PSQL} -c 'table cache' -c 'drop table cache'"))
         self.assertEqual(self.ask(VIP, "insert into t values (3); select sum(n) from t"), "6")
         self.assertEqual(self.ask(VIP, "select count(*) from pg_replication_slots"), "0")
         self.assertEqual(self.both(f"systemctl is-active {UNIT}"), ["inactive", "active"])
@@ -188,7 +194,7 @@ class InLab(test_database.DatabaseTest):
         preview = self.lab.shell("node1", f"{PROTECT} --ip {ADDRESS} --dry-run 2>&1")
         self.assertNotIn("tolerate", preview)
         self.assertEqual(re.findall(r"agent overrides (\w+)", preview),
-                         ["restore_command", "recovery_min_apply_delay"])
+                         ["recovery_min_apply_delay"])
         self.lab.shell("node1", f"cp -a {DATA} {DATA}.old")
         self.lab.halt("node3")
         self.assertIn("postgresql-ip-only-nodes", self.lab.shell(

@@ -152,7 +152,8 @@ class Options(OnFile):
             if command == "drill":
                 text += source("tools/muster/drill/live_drill.c")
             if command == "protect":
-                text += source("tools/muster/protect/database.c") + source("tools/muster/protect/data_options.c")
+                text += "".join(source(f"tools/muster/protect/{name}.c")
+                                for name in ("database", "database_config", "data_options"))
             if command == "report":
                 text += source("tools/muster/history/report_logs.c")
             if option["name"] != "--format":

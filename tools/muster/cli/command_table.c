@@ -27,6 +27,7 @@ const struct mu_command_level mu_command_table_levels[] = {
     {"job", "submit and manage batch jobs"},
     {"schedule", "list, run and import jobs that repeat, like those of cron"},
     {"cluster", "set up, start, stop, update and back up the cluster"},
+    {"postgresql", "change the settings of a protected database"},
     {"mirror", "repair and grow the mirrored disks of a service"},
     {"maintenance", "start and end maintenance mode"},
     {"site", "manage the tickets of multi-site clusters"},

@@ -12,7 +12,7 @@
 enum {
     USAGE_OPTIONS_MAX = 4, /* More are abbreviated in the usage line. */
     LABEL_WIDTH = 20,
-    TASK_NAMES_MAX = 8,
+    TASK_NAMES_MAX = 9,
 };
 
 /* Returns the declaration that has the short name and the placeholder. */
@@ -138,7 +138,8 @@ static const struct {
 } tasks[] = {
     {"See the state of the cluster", {"status", "check", "history", "why", "top"}},
     {"Operate services and nodes",
-     {"protect", "unprotect", "mirror", "resource", "node", "maintenance", "cluster", "wait"}},
+     {"protect", "unprotect", "mirror", "postgresql", "resource", "node", "maintenance", "cluster",
+      "wait"}},
     {"Change the configuration",
      {"configure", "plan", "apply", "revisions", "diff", "rollback", "ra"}},
     {"Run jobs and spread load", {"job", "schedule", "balance"}},

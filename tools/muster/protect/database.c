@@ -41,8 +41,8 @@ options_check(struct mu_protect *protect)
     if (protect->pgdata && (*protect->pgdata != '/' || !mu_doc_can_hold(protect->pgdata))) {
         return mu_error_invalid_value(tool, protect->pgdata, "--pgdata", "a data directory");
     }
-    if (mode && !mu_tool_is_one_of(mode, "sync async")) {
-        return mu_error_invalid_value(tool, mode, "--mode", "sync or async");
+    if (mode && !mu_tool_is_one_of(mode, "quorum sync async")) {
+        return mu_error_invalid_value(tool, mode, "--mode", "quorum, sync or async");
     }
     if (alone && !mu_tool_is_one_of(alone, "continue block")) {
         return mu_error_invalid_value(tool, alone, "--without-standby", "continue or block");
@@ -383,12 +383,6 @@ database_report(struct mu_protect *protect)
     return mu_database_await(protect->database);
 }
 
-static bool
-is_member(const struct mu_takeover *takeover, const struct mu_takeover_node *node)
-{
-    return mu_database_is_usable(takeover, node) && !node->is_banned && !node->lacked_unit;
-}
-
 static int
 generation_check(const struct mu_database *database, const struct mu_doc *cib)
 {
@@ -479,7 +473,7 @@ database_undo(struct mu_protect *protect)
     code = code ? code : mu_database_stop_clone(database);
     code = code ? code : mu_database_run_action(database, "release", mu_protect_is_holder);
     code = code ? code : mu_database_run_action(database, "start", mu_protect_is_holder);
-    code = code ? code : mu_database_run_action(database, "clear", is_member);
+    code = code ? code : mu_database_run_action(database, "clear", mu_database_is_member);
     code = code ? code : mu_database_mark_primary(database, NULL);
     if (code) {
         mu_tool_warn(

@@ -17,10 +17,11 @@ struct mu_database {
     struct mu_protect reader; /* The second address. */
     struct mu_tool *tool;
     struct mu_arena *arena;
-    const char *id;        /* Of the primitive. */
-    const char *record_id; /* Of the agent's property set. */
-    const char *source;    /* The node with the current data. */
-    const char *password;  /* Null: keep it. */
+    const char *id;          /* Of the primitive. */
+    const char *record_id;   /* Of the agent's property set. */
+    const char *source;      /* The node with the current data. */
+    const char *password;    /* Null: keep it. */
+    const char *async_nodes; /* Separated by spaces, or null. */
     const char *old_id, *old_clone, *old_address,
         *old_mode; /* What the agent pgsql has, or null. */
     json_t *facts; /* The "database" of agents/pg/setup.h. */
@@ -46,6 +47,7 @@ int mu_database_delete(struct mu_protect *protect);
 /* database_nodes.c */
 
 mu_protect_filter mu_database_is_usable;
+mu_protect_filter mu_database_is_member; /* Usable, and has a server. */
 /* Runs an action of agents/pg/setup.h, and prints its errors. */
 MU_NODISCARD int mu_database_run_action(struct mu_database *database, const char *action,
                                         mu_protect_filter *filter);

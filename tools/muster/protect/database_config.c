@@ -8,6 +8,7 @@
 #include "model/names.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/diagnostic.h"
+#include "tools/common/cli/error.h"
 #include "tools/common/config/xml.h"
 #include "tools/muster/protect/database.h"
 
@@ -277,7 +278,7 @@ objects_create(const struct mu_database *database, struct mu_cib_edit *edit)
         mu_text_buffer_add(
             &text,
             "primitive %s ocf:muster:postgresql op monitor interval=1s timeout=10s role=Promoted "
-            "op monitor interval=2s timeout=10s role=Unpromoted op start timeout=60s "
+            "op monitor interval=5s timeout=10s role=Unpromoted op start timeout=60s "
             "op stop timeout=120s op promote timeout=300s op demote timeout=120s\n"
             "clone %s %s meta promotable=true retry-any-replica=true migration-threshold=3 "
             "failure-backoff=10s resource-stickiness=100\n",
@@ -328,6 +329,67 @@ address_write(struct mu_protect *protect)
     return code ? code : mu_protect_write_limit(edit, protect, protect->address_id);
 }
 
+static const struct mu_takeover_node *
+node_find(const struct mu_takeover *takeover, const char *name)
+{
+    return MU_FIND(one, takeover->nodes.items, takeover->nodes.count,
+                   mu_text_casecmp(one->name, name) == 0);
+}
+
+static int
+async_nodes_write(struct mu_database *database, struct mu_cib_edit *edit)
+{
+    const struct mu_takeover *takeover = &database->protect->takeover;
+    const char *option = mu_arguments_text(database->tool, "--async-nodes");
+    char *rest = mu_arena_strdup(
+        database->arena,
+        option ? option : mu_edit_get(edit->doc, database->id, MU_EDIT_PARAMS, "async_nodes"));
+    struct mu_text_buffer names = {.arena = database->arena};
+
+    for (const char *name;
+         !mu_text_equal_or_null(option, "none") && (name = strsep(&rest, ", "));) {
+        const struct mu_takeover_node *node = node_find(takeover, name);
+
+        if (option && *name && (!node || node == takeover->holder)) {
+            return mu_error_invalid_value(database->tool, name, "--async-nodes",
+                                          "the nodes of standbys, or none");
+        }
+        if (node) {
+            mu_text_buffer_add(&names, "%s%s", names.data ? " " : "", node->name);
+        }
+    }
+    database->async_nodes = names.data;
+    if (names.data &&
+        mu_text_equal_or_null(param_get(database, edit->doc, database->id, "without_standby"),
+                              "block") &&
+        MU_ALL(one, takeover->nodes.items, takeover->nodes.count,
+               one == takeover->holder || mu_names_is_among(one->name, names.data))) {
+        return mu_tool_reject(
+            database->tool, MU_TOOL_USAGE, "--async-nodes",
+            "no standby would be left to confirm a commit; keep a synchronous one, or use --without-standby continue");
+    }
+    return option ? mu_protect_write_value(
+                        edit, database->id,
+                        (struct mu_edit_value){MU_EDIT_PARAMS, "async_nodes", names.data})
+                  : MU_TOOL_OK;
+}
+
+/* The agent of release 0.4 would report the mode quorum as invalid. */
+static const char *
+mode_choose(const struct mu_database *database)
+{
+    const char *node;
+    json_t *reply;
+
+    json_object_foreach(database->replies, node, reply)
+    {
+        if (!mu_field_text(reply, "error") && !mu_field_is_true(reply, "quorum")) {
+            return database->old_mode;
+        }
+    }
+    return database->old_id || database->is_configured ? database->old_mode : "quorum";
+}
+
 static int
 params_write(const struct mu_database *database, struct mu_cib_edit *edit)
 {
@@ -335,7 +397,7 @@ params_write(const struct mu_database *database, struct mu_cib_edit *edit)
     const struct mu_edit_value values[] = {
         {MU_EDIT_PARAMS, "hosts", mu_protect_format_pairs(database->arena, database->hosts)},
         {MU_EDIT_PARAMS, "replication_password", database->password},
-        {MU_EDIT_PARAMS, "mode", mode ? mode : database->old_mode},
+        {MU_EDIT_PARAMS, "mode", mode ? mode : mode_choose(database)},
         {MU_EDIT_PARAMS, "without_standby", mu_arguments_text(database->tool, "--without-standby")},
         {MU_EDIT_PARAMS, "max_lag", mu_arguments_text(database->tool, "--max-lag")},
         {MU_EDIT_META, "former-unit", mu_field_text(database->facts, "unit")},
@@ -374,6 +436,7 @@ mu_database_write(struct mu_protect *protect)
     }
     code = code ? code : objects_create(database, edit);
     code = code ? code : params_write(database, edit);
+    code = code ? code : async_nodes_write(database, edit);
     code = code ? code : address_write(protect);
     database->reader.edit = edit;
     database->reader.nodes = protect->nodes;

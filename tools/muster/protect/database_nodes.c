@@ -22,6 +22,12 @@ mu_database_is_usable(const struct mu_takeover *takeover, const struct mu_takeov
     return !node->fault && !json_object_get(node->facts, "error");
 }
 
+bool
+mu_database_is_member(const struct mu_takeover *takeover, const struct mu_takeover_node *node)
+{
+    return mu_database_is_usable(takeover, node) && !node->is_banned && !node->lacked_unit;
+}
+
 static void
 action_select(struct mu_database *database, const char *action)
 {
@@ -286,9 +292,13 @@ replica_show(struct progress *progress, const json_t *node)
         progress->primary = name;
     } else if (*state && mu_names_is_among(state, "sync async")) {
         const char *mode = mu_arguments_text(database->tool, "--mode");
+        const bool is_distant =
+            database->async_nodes && mu_names_is_among(name, database->async_nodes);
+        const bool is_async = is_distant || mu_text_equal_or_null(mode, "async");
 
-        progress->is_done &= !mode || mu_text_equal(state, mode);
-        progress->current_count++;
+        progress->is_done &=
+            is_async ? mu_text_equal(state, "async") : !mode || mu_text_equal(state, "sync");
+        progress->current_count += !is_distant;
     } else {
         progress->is_done = false;
         progress->is_working |=

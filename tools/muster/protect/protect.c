@@ -140,8 +140,8 @@ foreign_options_refuse(struct mu_tool *tool, bool is_database)
 {
     static const char *const of_unit[] = {"--check", "--check-text", "--stateless", "--data",
                                           "--disk",  "--disk-type",  NULL};
-    static const char *const of_database[] = {"--read-ip", "--mode",   "--without-standby",
-                                              "--max-lag", "--pgdata", NULL};
+    static const char *const of_database[] = {
+        "--read-ip", "--mode", "--without-standby", "--max-lag", "--async-nodes", "--pgdata", NULL};
 
     for (const char *const *name = is_database ? of_unit : of_database; *name; name++) {
         if (mu_arguments_has(tool, *name)) {

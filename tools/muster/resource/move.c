@@ -312,6 +312,12 @@ score_check(struct mu_tool *tool, const struct mu_forecast *forecast, const stru
             continue;
         }
         replica = mu_replication_read(now.arena, snapshot, now.plan, one);
+        if (replica.is_async_only) {
+            return mu_tool_fail(tool,
+                                "cannot promote resource \"%s\" on node \"%s\": the standby is "
+                                "asynchronous only; first make it a synchronous standby",
+                                replica.id, place->node);
+        }
         if (replica.state != MU_REPLICATION_NONE && !(replica.is_current && replica.is_promotable)) {
             return mu_tool_fail(tool,
                                 "cannot promote resource \"%s\" on node \"%s\": the instance is not "

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "crm/edit.h"
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/field.h"
@@ -12,6 +13,7 @@
 #include "tools/common/client/live.h"
 #include "tools/common/preview/forecast.h"
 #include "tools/muster/commands.h"
+#include "tools/muster/resource/restart_rolling.h"
 
 enum {
     RESTART_LIMIT_MS = 3600000, /* It ends after that in any case. */
@@ -207,11 +209,10 @@ is_over(const json_t *status, void *context)
 }
 
 static int
-follow(struct mu_tool *tool, struct restart *restart)
+follow(struct mu_tool *tool, struct restart *restart, json_t *answer)
 {
     int64_t began_ms = mu_tool_now_ms();
     json_auto_t *status = NULL;
-    json_auto_t *answer = json_array();
     bool is_done;
     int code = mu_live_wait(tool, mu_tool_timeout_ms(tool, RESTART_WAIT_MS), is_over, restart,
                             &status, &is_done);
@@ -248,9 +249,6 @@ follow(struct mu_tool *tool, struct restart *restart)
                              id, reason ? ": " : "", reason ? reason : "", id);
         }
     }
-    if (status) {
-        (void)mu_tool_answer(tool, json_incref(answer));
-    }
     return code;
 }
 
@@ -264,11 +262,39 @@ settle(struct mu_tool *tool, struct restart *restart, json_t **ret_status)
     return mu_live_wait(tool, SETTLE_WAIT_MS, is_enough, restart, ret_status, &is_done);
 }
 
+/* Restarts the resources whose agents do that node by node, and leaves the others in 'restart'. */
+static int
+rolling_run(struct mu_tool *tool, struct restart *restart, json_t *answer)
+{
+    const int count = restart->count;
+    char **ids = restart->ids;
+    /* A mistyped name is refused later, and nothing may have restarted by then. */
+    const bool are_known =
+        MU_ALL(id, ids, count,
+               mu_live_resource(restart->before, *id) || *mu_live_places(tool, restart->before, *id));
+    int code = MU_TOOL_OK;
+
+    restart->ids = mu_arena_new(&tool->arena, char *, (size_t)count);
+    restart->count = 0;
+    for (int i = 0; i < count && !code; i++) {
+        if (!are_known || !mu_restart_rolling_is_possible(tool, restart->before, ids[i])) {
+            restart->ids[restart->count++] = ids[i];
+            continue;
+        }
+        code = mu_restart_rolling_run(tool, restart->before, ids[i]);
+        (void)json_array_append_new(
+            answer, json_pack("{s:s, s:b, s:s}", "resource", ids[i], "restarted", !code, "places",
+                              mu_live_places(tool, restart->before, ids[i])));
+    }
+    return code;
+}
+
 int
 mu_muster_restart_run(struct mu_tool *tool, int argc, char **argv)
 {
     struct restart restart = {.ids = argv, .count = argc};
     json_auto_t *before = NULL;
+    json_auto_t *answer = json_array();
     struct mu_tool_voice voice;
     int code;
 
@@ -278,16 +304,23 @@ mu_muster_restart_run(struct mu_tool *tool, int argc, char **argv)
                                    "restart acts on the running cluster");
     }
     restart.until = mu_moment_text(tool, mu_tool_now_ms() + RESTART_LIMIT_MS);
-    if (tool->is_dry_run) {
-        return mu_cib_edit_run_seeing(tool, change, &restart);
-    }
-    /* One answer at the end, about the restart and not about the revision. */
-    voice = mu_tool_hush(tool);
-    code = settle(tool, &restart, &before);
+    code = tool->is_dry_run ? mu_live_status(tool, &before) : settle(tool, &restart, &before);
     restart.before = before;
-    if (!code) {
-        code = mu_cib_edit_run_seeing(tool, change, &restart);
+    code = code ? code : rolling_run(tool, &restart, answer);
+    if (tool->is_dry_run) {
+        return code || (restart.count == 0 && !tool->is_json)
+                   ? code
+                   : mu_cib_edit_run_seeing(tool, change, &restart);
     }
-    mu_tool_speak(tool, voice);
-    return code ? code : follow(tool, &restart);
+    if (!code && restart.count > 0) {
+        /* One answer at the end, about the restart and not about the revision. */
+        voice = mu_tool_hush(tool);
+        code = mu_cib_edit_run_seeing(tool, change, &restart);
+        mu_tool_speak(tool, voice);
+        code = code ? code : follow(tool, &restart, answer);
+    }
+    if (json_array_size(answer) > 0) {
+        (void)mu_tool_answer(tool, json_incref(answer));
+    }
+    return code;
 }

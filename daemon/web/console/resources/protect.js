@@ -11,7 +11,7 @@ import {button, heading, linkButton} from "../core/widgets.js";
 
 const TEXTS = ["ip", "nodes", "gateway", "nic", "name"];
 const UNIT_TEXTS = ["check", "check-text", "disk", "disk-type"];
-const DATABASE_TEXTS = ["read-ip", "mode", "without-standby", "max-lag", "pgdata"];
+const DATABASE_TEXTS = ["read-ip", "mode", "async-nodes", "without-standby", "max-lag", "pgdata"];
 
 const isDatabase = values => values.unit?.trim() === "postgresql";
 
@@ -83,8 +83,9 @@ export default function open() {
   const drawDatabaseFields = () => [
     form.field("read-ip", "Address for reading", {help: "A second unused address, which follows a current standby."}),
     form.field("mode", "Replication", {
-      choices: [["", "as configured, or synchronous"], ["sync", "synchronous"], ["async", "asynchronous"]],
+      choices: [["", "as configured, or quorum"], ["quorum", "quorum"], ["sync", "synchronous"], ["async", "asynchronous"]],
       help: "With asynchronous replication, a failover can lose the last commits."}),
+    form.field("async-nodes", "Asynchronous nodes", {help: "Distant standbys, which are never awaited or promoted."}),
     form.field("without-standby", "Without a standby", {
       choices: [["", "as configured, or continue"], ["continue", "continue alone"], ["block", "block writes"]]}),
     form.field("max-lag", "Maximum lag", {placeholder: "16MB"}),

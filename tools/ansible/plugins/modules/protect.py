@@ -45,7 +45,8 @@ options:
     type: str
   disk_type: {type: str, description: "The use of I(disk), C(mirror) or C(shared). By default it is detected."}
   read_ip: {type: str, description: The address of a PostgreSQL standby.}
-  mode: {type: str, description: "PostgreSQL's replication, C(sync) or C(async)."}
+  mode: {type: str, description: "PostgreSQL's replication, C(quorum), C(sync) or C(async)."}
+  async_nodes: {type: list, elements: str, description: "Standbys that are never awaited or promoted, or C(none)."}
   without_standby: {type: str, description: Whether writes C(continue) or C(block) without a standby.}
   max_lag: {type: str, description: The lag up to which a standby is current.}
   pgdata: {type: str, description: PostgreSQL's data directory. The task's host becomes the first primary.}
@@ -92,13 +93,13 @@ def main() -> None:
     module = MusterModule(
         {"state": {"choices": ["present", "absent"], "default": "present"}, "check": {"no_log": True},
          **{name: {} for name in ("unit", "reason", "timeout", *VALUES)},
-         **{name: {"type": "list", "elements": "str"} for name in ("units", "nodes", "data")},
+         **{name: {"type": "list", "elements": "str"} for name in ("units", "nodes", "async_nodes", "data")},
          **{name: {"type": "bool", "default": False} for name in FLAGS}},
         required_if=[("state", "absent", ["name"])])
     check, unit, name = module.take_private("check"), module.params["unit"], module.params["name"]
     if module.params["state"] == "present":
         units = ([unit] if unit else []) + (module.params["units"] or [])
-        arguments = ["protect", "--yes", *units, *module.format_options("nodes", *VALUES, *FLAGS)]
+        arguments = ["protect", "--yes", *units, *module.format_options("nodes", "async_nodes", *VALUES, *FLAGS)]
         arguments += [f"--data={directory}" for directory in module.params["data"] or []]
         module.change_cluster(arguments + ([] if check is None else [f"--check={check}"]), is_private=True)
     elif is_protected(module, name):
