@@ -40,8 +40,8 @@ def require_one_writer(writes: Iterable[Write]) -> None:
 
 
 class CheckedDatabase(Database):
-    def __init__(self, lab: Lab) -> None:
-        super().__init__(lab)
+    def __init__(self, lab: Lab, bindir: str) -> None:
+        super().__init__(lab, bindir)
         self.writes: list[Write] = []
         self.numbers = itertools.count(-1, -1)  # sql_writer.py uses the others.
 

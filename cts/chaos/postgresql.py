@@ -13,6 +13,10 @@ copy still running, or a write failed for lack of space. The seed determines the
 their timing. A power cut of the lab kills processes, but does not discard unsynchronized writes.
 MUSTER_PG_BINDIR selects the version of PostgreSQL.
 
+--surroundings adds pgBackRest and a logical subscriber. The subscriber must have every row after
+each round, and so must a restore of the first backup at the end. "cts/packages soak" installs
+PostgreSQL 17 and a pgBackRest for it.
+
 Exit status: 0 passed; 1 a safety rule was violated; 2 the database did not recover, a command
 failed, or a kind of fault never hit.
 """
@@ -32,14 +36,18 @@ from database import log, poll  # noqa: E402
 from lab import Lab, LabError, kernel  # noqa: E402
 from pg_machines import VOLUMES, Machines  # noqa: E402
 from pg_oracle import CheckedDatabase  # noqa: E402
-from postgresql import CLONE, PRIMITIVE  # noqa: E402
+from pg_surroundings import (NEW_BINDIR, Repository, Subscriber, delay_flushes, install_slow_disk,  # noqa: E402
+                             make_shared_directory)
+from postgresql import BINDIR, CLONE, PRIMITIVE  # noqa: E402
 
 SHAPES = {"power": (3,), "watchdog": (3, "--watchdog"), "witness": (2, "--witness")}
 # Each is a method of Round. They are drawn from a shuffled deck, so that a short run has all.
 DECK = {"cut_one": 2, "cut_all": 1, "split": 2, "kill_server": 2, "freeze_server": 1, "kill_manager": 1,
         "break_replication": 1, "stale_standby": 2, "full_disk": 2, "during_promotion": 2,
         "during_rewind": 2, "during_copy": 2, "switchover": 1, "restart": 1, "drain": 1,
-        "maintenance": 1, "old_configuration": 1}
+        "maintenance": 1, "old_configuration": 1, "lagging_standby": 2, "slow_disk": 2, "change_setting": 2,
+        "restored_copy": 2}
+SURROUNDINGS_DECK = {"archive_outage": 2}
 SETTINGS = "wal_keep_size = 64MB\nmax_wal_size = 32MB\nmin_wal_size = 2MB\n"
 # Not acknowledged to a client, and so it may be lost.
 BALLAST = ("set synchronous_commit = local; truncate ballast;"
@@ -126,7 +134,7 @@ class Round:
 
     def kill_manager(self) -> bool:
         is_hit = self.machines.send(self.victim, self.choose(AGENT, r"^\S*musterd "), signal.SIGKILL)
-        time.sleep(3)  # The status is outdated until the next monitor.
+        time.sleep(6)  # The status is outdated until the next monitor.
         return is_hit
 
     def disconnect(self, standbys: list[str]) -> None:
@@ -264,6 +272,58 @@ class Round:
         self.muster(self.random.choice(["apply --yes --no-wait /run/old.crm", "rollback -1 --yes"]))
         self.lose_primary()
 
+    def lagging_standby(self) -> None:
+        """The primary is lost before it has given up on a standby that lacks the last commits."""
+        self.machines.drop(self.standby, [self.primary], 5432)
+        self.pause()
+        self.lose_primary()
+
+    def slow_disk(self) -> None:
+        self.machines.faults.callback(delay_flushes, self.lab, self.victim, 0)
+        delay_flushes(self.lab, self.victim, int(self.choose("200", "1500", "600000")))
+        time.sleep(self.random.uniform(0, 8))
+        self.hold()
+
+    def change_setting(self) -> None:
+        name, value = self.choose("geqo_threshold", "max_connections", "typo"), str(self.random.randrange(50, 90))
+        if name == "typo":
+            self.database.execute(self.victim, "alter system set shared_preload_libraries = typo")
+            for command in "postgresql reload", f"resource restart {CLONE}":
+                if not self.lab.muster(self.victim, *command.split(), check=False).returncode:
+                    raise AssertionError(f"muster {command} has accepted a missing library")
+            self.database.execute(self.victim, "alter system reset shared_preload_libraries")
+            return
+        self.database.execute(self.primary, f"alter system set {name} = {value}")
+        self.muster("postgresql reload")
+        if name == "max_connections":
+            self.muster(f"resource restart {CLONE}")
+        self.lab.wait(lambda: all(self.database.query(node, f"show {name}") == [value] for node in self.lab.nodes),
+                      f"all servers have the new {name}")
+
+    def restored_copy(self) -> None:
+        """A backup of a standby runs beside it or replaces it, and the primary is lost soon afterwards."""
+        is_beside = self.choose("beside the standby", "in its place") == "beside the standby"
+        self.database.as_postgres(self.standby, "pg_basebackup -N -c fast -D /tmp/copy")
+        self.muster(f"node standby {self.standby} --wait --yes")
+        self.database.as_postgres(self.standby, "pg_ctl -D /tmp/copy -l /dev/null -o '-p 5442' start" if is_beside
+                                  else "rm -r $PGDATA; mv /tmp/copy $PGDATA")
+        self.muster(f"node online {self.standby}")
+        self.pause()
+        self.lose_primary()
+        self.machines.send(self.standby, "postgres -D /tmp/copy", signal.SIGQUIT)
+        self.lab.run(self.standby, "rm", "-rf", "/tmp/copy", check=False)
+
+    def archive_outage(self) -> None:
+        repository = f"{self.lab.command[self.lab.command.index('--share') + 1]}/repository"
+        self.machines.faults.callback(os.chmod, repository, 0o750)
+        os.chmod(repository, 0)
+        self.database.execute(self.primary, BALLAST.format(5000))
+        if self.choose("switchover", "failover") == "switchover":
+            self.switchover()
+        else:
+            self.lab.cut(self.primary)
+            self.hold()
+
 
 class Soak:
     def __init__(self, database: CheckedDatabase, options: argparse.Namespace) -> None:
@@ -271,12 +331,23 @@ class Soak:
         self.machines = Machines(database.lab)
         self.hits: collections.Counter[str] = collections.Counter()
         self.recoveries_s: dict[str, list[float]] = collections.defaultdict(list)
+        self.repository: Repository | None = None
+        self.subscriber: Subscriber | None = None
 
-    def prepare(self) -> None:
+    def prepare(self, directory: str) -> None:
+        database, options = self.database, self.options
         self.machines.mount_volumes()
-        self.database.create(settings=SETTINGS)
-        self.database.configure(f"without_standby={self.options.without_standby}")
-        self.database.start_client()
+        for node in database.lab.nodes:
+            install_slow_disk(database.lab, node)
+        self.repository = Repository(database, directory) if options.surroundings else None
+        more = f"{self.repository.settings}wal_level = logical" if self.repository else ""
+        database.create(fsync=True, settings=SETTINGS + more)
+        database.configure(f"mode={options.mode} without_standby={options.without_standby} storage_timeout=10s")
+        database.start_client()
+        if self.repository:
+            self.repository.back_up(primary := database.wait_for_redundancy())
+            self.subscriber = Subscriber(database, directory, primary)
+            self.subscriber.verify(primary)
         self.recover()
         self.database.execute(self.database.wait_for_redundancy(), "create table ballast (filler text)")
 
@@ -295,7 +366,8 @@ class Soak:
 
     def run(self) -> None:
         options = self.options
-        order, kinds = random.Random(options.seed), options.only or list(collections.Counter(DECK).elements())
+        cards = collections.Counter(DECK | SURROUNDINGS_DECK if options.surroundings else DECK)
+        order, kinds = random.Random(options.seed), options.only or list(cards.elements())
         deck = [kind for _ in range(0, options.rounds, len(kinds)) for kind in order.sample(kinds, len(kinds))]
         for number in range(options.first, options.rounds + 1):
             log(f"round {number}: {(kind := deck[number - 1])}")
@@ -305,6 +377,11 @@ class Soak:
             self.recoveries_s[kind].append(recovery_s)
             self.hits[kind] += is_hit
             log(f"  {'hit' if is_hit else 'missed'}; fully redundant after {recovery_s:.1f} s")
+            if self.subscriber:
+                self.subscriber.verify(self.database.wait_for_redundancy())
+        if self.repository:
+            self.repository.verify(self.database.wait_for_redundancy())
+            log("the subscriber and a restore have every acknowledged row")
         for kind, times in self.recoveries_s.items():
             if len(times) >= MISSES_MAX and not self.hits[kind]:
                 raise LabError(f"{kind} has never hit")
@@ -327,17 +404,22 @@ def main() -> int:
     parser.add_argument("--shape", choices=SHAPES, default="power", help="three nodes with power fencing"
                         " (default) or with self-fencing, or two nodes with a witness")
     parser.add_argument("--without-standby", choices=("continue", "block"), default="continue")
+    parser.add_argument("--mode", choices=("quorum", "sync"), default="quorum")
+    parser.add_argument("--surroundings", action="store_true")
     parser.add_argument("--seed", type=int, default=1, help="default: 1")
     parser.add_argument("--rounds", type=int, default=sum(DECK.values()), help="default: %(default)s, one deck")
     parser.add_argument("--first", type=int, default=1, metavar="ROUND", help="skip the earlier rounds")
-    parser.add_argument("--only", nargs="+", choices=DECK, metavar="KIND", help="any of: %(choices)s")
+    parser.add_argument("--only", nargs="+", choices=DECK | SURROUNDINGS_DECK, metavar="KIND",
+                        help="any of: %(choices)s")
     parser.add_argument("--token", type=int, default=2000, metavar="MS", help="Corosync's timeout (default: 2000)")
     options = parser.parse_args()
-    with Lab(*SHAPES[options.shape], "--boot-delay", "500", "--in-memory", token_ms=options.token) as lab, \
-            CheckedDatabase(lab) as database:
+    bindir = NEW_BINDIR if options.surroundings and "MUSTER_PG_BINDIR" not in os.environ else BINDIR
+    with make_shared_directory() as directory, \
+            Lab(*SHAPES[options.shape], "--boot-delay", "500", "--in-memory", "--share", directory,
+                token_ms=options.token) as lab, CheckedDatabase(lab, bindir) as database:
         soak = Soak(database, options)
         try:
-            soak.prepare()
+            soak.prepare(directory)
             soak.run()
         except (AssertionError, LabError, OSError) as error:
             print(f"FAIL: seed {options.seed}: {error}\nlogs: {soak.machines.keep_logs()}")

@@ -42,7 +42,7 @@ host replication,postgres muster_replication 10.77.0.0/24 scram-sha-256
 """
 CONFIGURATION = f"""\
 primitive {PRIMITIVE} ocf:muster:postgresql params pgdata={DATA} replication_password=secret {{}} \\
-  op monitor interval=1s timeout=10s role=Promoted op monitor interval=2s timeout=10s role=Unpromoted \\
+  op monitor interval=1s timeout=10s role=Promoted op monitor interval=5s timeout=10s role=Unpromoted \\
   op start timeout=60s op stop timeout=120s op promote timeout=300s op demote timeout=120s
 clone {CLONE} {PRIMITIVE} meta promotable=true retry-any-replica=true migration-threshold=3 \\
   failure-backoff=10s resource-stickiness=100
@@ -157,6 +157,10 @@ class Database(Client):
         lab.wait_online()
         lab.muster("node1", "configure", "load", "update", "-", text=text + more)
         lab.muster("node1", "node", "status-attr", "node1", "set", f"force-promote-{PRIMITIVE}", "true")
+
+    def as_postgres(self, node: str, script: str) -> str:
+        return str(self.lab.run(node, "runuser", "-u", "postgres", "--", "sh", "-ec", f"cd /; PATH={self.bindir}:$PATH;"
+                                f" export PGDATA={DATA} PGHOST=/run/postgresql; {script}").stdout)
 
     def execute(self, node: str, statements: str, timeout_s: float = 10) -> list[str]:
         """Return the first column of all rows, or raise OSError."""

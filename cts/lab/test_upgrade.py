@@ -23,6 +23,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 import test_database  # noqa: E402
 from lab import COMMAND_S, SKIPPED, Lab, arming, run_tests  # noqa: E402
+from postgresql import DATA, PRIMITIVE, Database  # noqa: E402
 
 OLD_COMMIT = "016654030848a74aa0c70ae2c4ed858876628047"  # Release 0.4.
 OLD_TREE = os.environ.get("MUSTER_OLD_TREE")
@@ -32,6 +33,7 @@ PROGRAMS = {"/usr/sbin/musterd": "daemon/musterd",
             "/usr/sbin/muster-guard": "daemon/muster-guard",
             "/usr/sbin/muster-remoted": "daemon/muster-remoted",
             "/usr/sbin/muster": "tools/muster/muster",
+            "/usr/lib/ocf/resource.d/muster/postgresql": "agents/postgresql",
             "/usr/libexec/muster/muster-job": "daemon/muster-job",
             "/usr/libexec/muster/pcmk/crm_attribute": "tools/crm_attribute"}
 # Runs in place of an agent, and records each call.
@@ -187,6 +189,38 @@ class RollingUpgrade(test_database.DatabaseTest):
         self.assertEqual([call for call in self.lines("calls")[seen:]
                           if call.split()[2] not in HARMLESS], [])
         self.assertEqual(self.lab.events("power-asked"), [])
+
+
+class ProtectedDatabase(RollingUpgrade):
+    test_no_service_is_touched_and_each_job_runs_once = None
+
+    def prepare_lab(self):
+        self.start_old_release()
+
+    def test_it_keeps_its_rows_its_copies_and_its_mode(self):
+        database = self.enterContext(Database(self.lab))
+        database.create()
+        database.configure()
+        database.start_client()
+        database.wait_for_redundancy()
+        for node in self.lab.nodes:
+            database.as_postgres(node, "uname -n >$PGDATA/origin")
+        # The first drain hands over to the old release, and the second to either.
+        for node in self.lab.nodes:
+            for path in PROGRAMS:
+                self.lab.run(node, "mv", f"{path}.new", path)
+            self.restart(node)
+            self.good("node", "drain", node)
+            database.wait_for_writes()
+            self.good("node", "online", node, "--wait")
+            primary = database.wait_for_redundancy()
+        self.assertRegex(database.execute(primary, "show synchronous_standby_names")[0], "^FIRST 2")
+        self.good("resource", "param", PRIMITIVE, "set", "mode", "quorum")
+        self.lab.wait(lambda: "ANY 1" in str(database.query(primary, "show synchronous_standby_names")), "a quorum")
+        database.wait_for_writes()
+        database.verify()
+        for node in self.lab.nodes:
+            self.assertEqual(self.lab.shell(node, f"cat {DATA}/origin").strip(), node)
 
 
 class UpdateAcrossReleases(RollingUpgrade):
