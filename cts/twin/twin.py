@@ -29,7 +29,7 @@ sys.path[:0] = [f"{HERE}/../lab", f"{HERE}/../../tools/lab"]
 from twin_blind_events import BLIND_KINDS  # noqa: E402
 from twin_events import KINDS, Action, Kind, Place  # noqa: E402
 from twin_judgment import Observation, Sample, find_violations, lost_s  # noqa: E402
-from twin_services import SERVICES, Service  # noqa: E402
+from twin_services import DATABASE, SERVICES, Service  # noqa: E402
 from twin_site import PAIR, PLAIN, TRIO, Node, Side, isolate_from_host, wait_until  # noqa: E402
 
 KINDS += BLIND_KINDS
@@ -45,6 +45,10 @@ Result = dict[str, Any]
 def map_at_once(function: Callable[[Any], Any], items: Iterable[Any]) -> list[Any]:
     with ThreadPoolExecutor(8) as pool:
         return list(pool.map(function, items))
+
+
+def runs_on(shape: str, unit: str) -> bool:
+    return shape == TRIO or unit != DATABASE
 
 
 def draw_kinds(kinds: list[Kind], seed: int) -> Iterator[Kind]:
@@ -182,10 +186,11 @@ def run_events(options: argparse.Namespace, events: list[tuple[int, Kind]]) -> I
             try:
                 if not twins:
                     stack.close()
-                    twins = Twins(options.shape, SERVICES, stack)
+                    twins = Twins(options.shape, [one for one in SERVICES if runs_on(options.shape, one.unit)], stack)
                 if not failover_s:
                     failover_s = twins.measure_failover()
-                    print("one failover:", ", ".join(f"{one} {failover_s[one]:.1f} s" for one in CLIENTS), flush=True)
+                    print("one failover:", ", ".join(f"{one} {failover_s[one]:.1f} s" for one in failover_s),
+                          flush=True)
                 result |= run_event(twins, kind, failover_s, options.recovery, options.logs / f"{number}-{kind.name}")
                 if result["violations"]:
                     if twins.cluster.repair():
@@ -255,6 +260,9 @@ def main() -> int:
         kinds = [kind for kind in KINDS
                  if (options.power_cuts and kind.is_power_cut)
                  or (kind.name in options.kinds if options.kinds else not kind.is_power_cut)]
+        kinds = [kind for kind in kinds if runs_on(options.shape, kind.unit)]
+        if not kinds:
+            sys.exit("these kinds need --shape trio")
         events = itertools.islice(enumerate(draw_kinds(kinds, options.seed), 1),
                                   options.skip, options.skip + (options.events or len(kinds)))
         for number in signal.SIGTERM, signal.SIGHUP:

@@ -6,7 +6,12 @@ The conventions of twin_events.py apply. Do not adapt a row to the product."""
 import time
 
 from twin_events import CUT_OFF, RESTART, Kind, Place, backend, firewall
-from twin_site import Node
+from twin_site import PLAIN, Node
+
+
+def restart_plain_database(node: Node) -> None:
+    if node.side.shape == PLAIN:
+        node.run("systemctl try-restart 'postgresql@*'")
 
 
 def flap_backend(node: Node) -> None:
@@ -53,7 +58,7 @@ BLIND_KINDS = [
     Kind("unit-typo-everywhere",
          f"printf '[Service]\\nExecStart=/usr/sbin/nginx\\n' >{DROP_IN}; systemctl daemon-reload",
          f"rm {DROP_IN}; systemctl daemon-reload", Place.ALL),
-    Kind("shm-cleaned", "find /dev/shm -xdev -mindepth 1 -ignore_readdir_race -delete"),
+    Kind("shm-cleaned", "find /dev/shm -xdev -mindepth 1 -ignore_readdir_race -delete", restart_plain_database),
     # The rules admit SSH, the services and the backend's replies, and omit the cluster.
     firewall("firewall-default-deny", "tcp dport { 22, 80, 8000 } accept; add rule inet f c tcp sport 8080 accept;"
              " add rule inet f c iifname eth0 drop")._replace(exemptions=CUT_OFF),

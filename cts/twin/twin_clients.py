@@ -5,6 +5,7 @@ import asyncio
 import contextlib
 import ctypes
 import socket
+import struct
 import threading
 import time
 from typing import Callable
@@ -12,12 +13,22 @@ from typing import Callable
 from muster_lab import watchdog
 from service_network import CLONE_NEWNET
 from twin_judgment import Sample
-from twin_services import BACKEND, Service
+from twin_services import BACKEND, DATABASE, Service
 
 INTERVAL_S = 0.2
 CONNECT_S = 0.5  # Below TCP's first retransmission, which would hide an outage.
 ANSWER_S = 4
 SILENCE_S = 0.5
+
+
+async def commit(connection: socket.socket) -> bool:
+    startup, query = struct.pack("!i", 3 << 16) + b"user\0app\0database\0postgres\0\0", b"insert into t select\0"
+    connection.send(b"".join(kind + struct.pack("!i", len(body) + 4) + body
+                             for kind, body in ((b"", startup), (b"Q", query), (b"X", b""))))
+    reply = b""
+    while more := await asyncio.get_running_loop().sock_recv(connection, 4096):
+        reply += more
+    return b"INSERT 0 1\0Z" in reply
 
 
 async def fetch(service: Service, path: str) -> bool:
@@ -26,8 +37,10 @@ async def fetch(service: Service, path: str) -> bool:
         connection.setblocking(False)
         async with asyncio.timeout(CONNECT_S):
             await loop.sock_connect(connection, (service.address, service.port))
-        connection.send(f"GET {path} HTTP/1.0\r\n\r\n".encode())
         async with asyncio.timeout(ANSWER_S):
+            if service.unit == DATABASE:
+                return await commit(connection)
+            connection.send(f"GET {path} HTTP/1.0\r\n\r\n".encode())
             return (await loop.sock_recv(connection, 4096)).split()[1:2] == [b"200"]
     return False
 

@@ -3,7 +3,7 @@
 
 An action is a script for "sh -e" on each machine that the event hits, or a function of that Node.
 Scripts have $UNIT and $ADDRESS of the service, the interface eth0, and /disk, which holds
-/var/lib/muster, /var/lib/corosync and /var/log/nginx. After the undo, an administrator starts
+the directories ON_DISK of twin_site.py. After the undo, an administrator starts
 the units of the plain machine. The cluster gets no such help."""
 
 import enum
@@ -11,6 +11,7 @@ import time
 from typing import Callable, NamedTuple
 
 from twin_judgment import Exemption, Rule
+from twin_services import DATABASE, PG_VERSION
 from twin_site import PAIR, TRIO, Node, wait_until
 
 Action = str | Callable[[Node], object]
@@ -92,6 +93,9 @@ CONNECT = port("master ring up")
 # An earlier restart of D-Bus has disconnected networkd, on the plain machine too.
 RECONFIGURE = ("networkctl reconfigure eth0 ||"
                " { systemctl restart systemd-networkd; sleep 1; networkctl reconfigure eth0; }")
+PG_EXTRA = f"/etc/postgresql/{PG_VERSION}/main/conf.d/event.conf"
+PG_RELOAD = f"pg_ctlcluster {PG_VERSION} main reload"
+PG_RESTART = f"if systemctl -q is-active musterd; then muster resource restart postgresql; else {RESTART}; fi"
 
 KINDS = [
     # Habits.
@@ -132,6 +136,17 @@ KINDS = [
     Kind("hang-workers", f"kill -STOP {WORKERS}", "systemctl kill -s CONT $UNIT", hold_s=15),
     Kind("stall-slow", f"{KILL} STOP $UNIT", f"{KILL} CONT $UNIT", unit="slow", hold_s=5),
     Kind("stall-musterd", f"{KILL} STOP musterd", f"{KILL} CONT musterd", Place.MANAGER, hold_s=5),
+    # The database.
+    *(kind._replace(unit=DATABASE) for kind in (
+        Kind("pg-reload", PG_RELOAD, place=Place.ALL),
+        Kind("pg-restart", PG_RESTART),
+        Kind("pg-typo-reload", f"echo work_men=1 >{PG_EXTRA}; {PG_RELOAD} || true", f"rm {PG_EXTRA}", Place.ALL),
+        Kind("pg-typo-restart", f"echo shared_preload_libraries=typo >{PG_EXTRA}; ! {PG_RESTART}", f"rm {PG_EXTRA}"),
+        Kind("pg-crash", "pkill -KILL --oldest -x postgres"),
+        Kind("pg-crash-writer", "pkill -KILL -f '^postgres.*walwriter'"),
+        Kind("pg-stall-standby", "pkill -STOP -x postgres", "pkill -CONT -x postgres || true", Place.STANDBY),
+        Kind("pg-disk-hangs", "fsfreeze -f /disk", "fsfreeze -u /disk", hold_s=45),
+        Kind("pg-connections", "for i in $(seq 40); do sleep 15 | psql -h $ADDRESS postgres app & done; wait"))),
     # The backend.
     Kind("backend-restart", backend(None), backend(), hold_s=3),
     Kind("backend-down", backend(None), backend(), hold_s=30),

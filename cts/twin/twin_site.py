@@ -21,11 +21,11 @@ from typing import Any, Callable, Iterator
 import booted
 from muster_lab import watchdog
 from twin_clients import Clients
-from twin_services import BACKEND, Service
+from twin_services import BACKEND, DATABASE, Service
 
 PLAIN, PAIR, TRIO = "plain", "pair", "trio"
 SIZES = {PLAIN: 1, PAIR: 2, TRIO: 3}
-ON_DISK = "var/lib/muster var/lib/corosync var/log/nginx"
+ON_DISK = "var/lib/muster var/lib/corosync var/lib/postgresql var/log/nginx"
 CALM_S = 3
 CLONE_NEWNS = 0x20000
 
@@ -106,7 +106,7 @@ class Node(booted.Machine):
         for name, text in files.items():
             self.write(name, text)
         # The disk is in memory, so that the host's own writes do not slow it down.
-        self.run_outside("rm -f root/usr/sbin/policy-rc.d root/etc/corosync/authkey;"
+        self.run_outside("rm -rf root/usr/sbin/policy-rc.d root/etc/corosync/authkey root/etc/postgresql/*;"
                          "mount --mkdir -t tmpfs twin root/hardware;"
                          "mkfs.ext4 -q -m 0 -J size=4 -N 4096 root/hardware/disk 2G >/dev/null")
         self.supervisor.start()
@@ -188,7 +188,15 @@ class Node(booted.Machine):
         routes = read_text(f"/proc/{self.init}/net/fib_trie")
         return {one.address for one in self.side.services if f" {one.address}\n" in routes} | {
             one.unit for one in self.side.services
-            if read_text(f"{cgroups[-1]}/payload/system.slice/{one.unit}.service/cgroup.procs")}
+            if (self.has_primary() if one.unit == DATABASE
+                else read_text(f"{cgroups[-1]}/payload/system.slice/{one.unit}.service/cgroup.procs"))}
+
+    def has_primary(self) -> bool:
+        """A standby has no WAL writer."""
+        root = f"/proc/{self.init}/root"
+        pid = read_text(f"{root}/run/postgresql/.s.PGSQL.5432.lock").partition("\n")[0]
+        return any("walwriter" in read_text(f"{root}/proc/{child}/cmdline")
+                   for child in read_text(f"{root}/proc/{pid}/task/{pid}/children").split())
 
     def request_status(self) -> dict[str, Any]:
         """The result is empty if the daemon does not answer. The command would cost far more CPU time."""
@@ -238,6 +246,10 @@ class Side:
             node.install()
         if not wait_until(lambda: all(node.is_up for node in self.nodes), booted.BOOT_S):
             raise AssertionError(self.nodes[0].excuse())
+        for node in self.nodes:
+            node.run("chown postgres: /var/lib/postgresql")
+        for one in self.services:
+            self.nodes[0].run(f"set -e; {one.setup}")
         self.nodes[0].run("systemctl enable --now " + " ".join(one.unit for one in self.services))
         if self.shape != PLAIN:
             self.protect()
@@ -251,6 +263,9 @@ class Side:
             command = booted.command_in(node.run(command))
         for one in self.services:
             self.nodes[0].wait(f"ss -Hlnt sport = {one.port} | grep -q .", f"{one.unit} listens")
+            if one.unit == DATABASE:
+                self.nodes[0].run(f"muster protect postgresql --ip {one.address} --yes")
+                continue
             self.nodes[0].run(f"muster protect {one.unit} --ip {one.address} --yes"
                               f" --check http://{one.address}:{one.port}{one.paths[0]}"
                               + " --stateless" * (self.shape == PAIR))
