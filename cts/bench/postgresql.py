@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Measure ocf:muster:postgresql beside Patroni with etcd: three nodes, two synchronous standbys.
+"""Measure ocf:muster:postgresql beside Patroni with etcd: three nodes and 1 GiB under pgbench.
 
-A round is a switchover, and then a power cut of the primary. The columns are:
+A round is a switchover, one with an archive backlog, the change of a setting that needs a restart,
+and a power cut of the primary. The figures are:
 
   outage    the longest time between two acknowledged writes
   rejoin    until the old primary streams again: from the command for a switchover, or from its
@@ -10,6 +11,9 @@ A round is a switchover, and then a power cut of the primary. The columns are:
 
 The client inserts a row every 20 ms. With Muster, it knows only the virtual IP address. Patroni
 manages no address, so the client tries all nodes at once, like a proxy without any delay.
+
+Muster's throughput is that of pgbench without a rate limit, in alternating runs on the same servers:
+as usual, with flushes of 200 ms on one standby, and with all of Muster and Corosync stopped.
 
 The exit status is 1 if a median misses its target, or if an acknowledged row is lost.
 """
@@ -22,6 +26,7 @@ import itertools
 import json
 import os
 import random
+import re
 import shutil
 import statistics
 import subprocess
@@ -32,6 +37,7 @@ sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, f"{HERE}/../lab")
 from lab import Lab, LabError, kernel  # noqa: E402
+from pg_surroundings import delay_flushes, install_slow_disk  # noqa: E402
 from postgresql import ADDRESS, BINDIR, CLONE, DATA, Database  # noqa: E402
 
 # The defaults; the documented minima; and less, which Debian's Patroni 3.0 does not yet refuse.
@@ -40,7 +46,9 @@ TIMERS = {"patroni": {"ttl": 30, "loop_wait": 10, "retry_timeout": 10},
           "patroni-ttl5": {"ttl": 5, "loop_wait": 1, "retry_timeout": 2}}
 SYSTEMS = (*TIMERS, "muster")
 TOKEN_MS = 1200  # Of the default profile on three nodes (lib/model/token_profile.c).
-COLUMNS = ("switchover outage", "switchover rejoin", "power cut outage", "power cut rejoin")
+EVENTS = ("switchover", "backlog", "setting", "power cut")
+SCALE = 70
+PGBENCH = f"PGDATABASE=app {BINDIR}/pgbench -n -U app"
 HOSTS = {f"node{number}": f"10.77.0.{number}" for number in (1, 2, 3)}
 HOME = os.path.dirname(DATA)
 AS_POSTGRES = "setpriv --reuid postgres --regid postgres --clear-groups"
@@ -50,6 +58,8 @@ cat >>data/postgresql.conf <<END
 listen_addresses = '*'
 wal_keep_size = 256MB
 wal_log_hints = on
+archive_mode = on
+archive_command = 'test ! -e /run/slow-archive || sleep 2'
 END
 cat >>data/pg_hba.conf <<END
 host app all samenet trust
@@ -62,6 +72,7 @@ psql -c "alter role postgres password 'secret'" -c 'create role app login' \\
 for writer in 0 1 2; do
     psql -U app -c "create schema writer$writer create table written (number int primary key)"
 done
+pgbench -i -I dtGvp -s {SCALE} -U app app
 pg_ctl -D data -w stop
 """
 
@@ -90,17 +101,29 @@ class Cluster(abc.ABC):
     def switch_over(self, old: str, new: str) -> None:
         """Request a switchover; this may wait for it."""
 
+    @abc.abstractmethod
+    def change_setting(self, primary: str, name: str, value: int) -> None:
+        """Change it on all nodes, and restart the servers."""
+
     def boot(self, node: str) -> None:
         self.lab.boot(node)
 
     def list_actions(self, since: float) -> list[str]:
         return []
 
-    def create(self, stack: contextlib.ExitStack) -> None:
+    def create(self) -> None:
         for node in HOSTS:
             self.lab.shell(node, f"install -d -o postgres {HOME} /run/postgresql")
         self.lab.run("node1", *AS_POSTGRES.split(), "sh", "-c", CREATE)
         self.start()
+        self.wait_redundant()
+        os.sync()
+
+    def start_clients(self, stack: contextlib.ExitStack, rate: int) -> None:
+        target = (f"host={','.join(self.addresses)} target_session_attrs=primary connect_timeout=2"
+                  " keepalives_idle=1 tcp_user_timeout=3000")
+        self.lab.shell("client", f"while sleep 0.2; do {PGBENCH} -c 4 -R {rate} -T 3600 '{target}'; done"
+                       " >/dev/null 2>&1 &")
         for number, address in enumerate(self.addresses):
             writer = stack.enter_context(subprocess.Popen(
                 ["setpriv", "--pdeathsig", "KILL", "--", "nsenter", "--net", "--target",
@@ -145,7 +168,18 @@ class Cluster(abc.ABC):
     def measure(self, event: str, phase: float) -> Times:
         old = self.wait_redundant()
         self.wait_write()
-        if event == "switchover":
+        time.sleep(3)  # The load dirties the buffers.
+        if event == "backlog":
+            self.lab.write(old, "/run/slow-archive", "")
+            self.query(old, "select pg_create_restore_point('backlog'), pg_switch_wal();" * 10)
+            self.wait_write()
+        if event == "setting":
+            since = returned = streaming = time.monotonic()
+            value = int(self.query(old, "show max_files_per_process")[0]) + 1
+            self.change_setting(old, "max_files_per_process", value)
+            self.lab.wait(lambda: all(self.query(node, "show max_files_per_process") == [str(value)] for node in HOSTS),
+                          "all servers have the new value", pause_s=0.5)
+        elif event != "power cut":
             since = returned = time.monotonic()
             with concurrent.futures.ThreadPoolExecutor() as pool:
                 request = pool.submit(self.switch_over, old, random.choice(list(HOSTS.keys() - {old})))
@@ -161,6 +195,7 @@ class Cluster(abc.ABC):
             returned = time.monotonic()
             self.boot(old)
             streaming = self.wait_streaming(old)
+        self.lab.run(old, "rm", "-f", "/run/slow-archive")
         new = self.wait_redundant()
         first, last = max((pair for pair in itertools.pairwise(self.wait_write()) if pair[1] > since),
                           key=lambda pair: pair[1] - pair[0])
@@ -168,7 +203,10 @@ class Cluster(abc.ABC):
               f" {last - since:.2f} s; rejoin from {returned - since:.2f} to {streaming - since:.2f} s",
               *self.list_actions(since), sep="\n    ", file=sys.stderr)
         self.check(new)
-        return {f"{event} outage": last - first, f"{event} rejoin": streaming - returned}
+        if self.query(new, "select max(mtime) is not null from pgbench_history") != ["t"]:
+            raise LabError("pgbench has written nothing")
+        rejoin = {} if event == "setting" else {f"{event} rejoin": streaming - returned}
+        return {f"{event} outage": last - first} | rejoin
 
     def check(self, primary: str) -> None:
         for writer in range(len(self.addresses)):
@@ -185,16 +223,59 @@ class Muster(Cluster):
     period_s = 1
 
     def start(self) -> None:
-        Database(self.lab).configure()
+        Database(self.lab).configure("mode=quorum")
 
     def is_ready(self, primary: str) -> bool:
-        self.lab.wait_armed(primary)
+        if "--watchdog" in self.lab.command:
+            self.lab.wait_armed(primary)
         self.lab.wait_settled(primary)
         scores = Database(self.lab).attributes("master", primary)
         return all(float(scores.get(node) or 0) > 0 for node in HOSTS)
 
     def switch_over(self, old: str, new: str) -> None:
         self.lab.muster(old, "resource", "move", CLONE, new)
+
+    def change_setting(self, primary: str, name: str, value: int) -> None:
+        self.query(primary, f"alter system set {name} = {value}")
+        self.lab.muster(primary, "postgresql", "reload")
+        self.lab.muster(primary, "resource", "restart", CLONE)
+
+    def run_pgbench(self, seconds: int, delay_ms: int = 0) -> float:
+        for node in HOSTS:
+            self.query(node, "checkpoint")
+        delay_flushes(self.lab, "node3", delay_ms)
+        output = self.lab.shell("client", f"{PGBENCH} -h {ADDRESS} -c 8 -T {seconds}")
+        delay_flushes(self.lab, "node3", 0)
+        return float(re.findall(r"tps = (\S+)", output)[0])
+
+    def measure_throughput(self, seconds: int) -> Times:
+        lab = self.lab
+        lab.muster("node1", "configure", "property", "maintenance-mode=true", "--wait")
+        for node in HOSTS:
+            lab.shell(node, "pkill -KILL -x muster-postgres")
+        for node in HOSTS:
+            lab.stop_daemon(node)
+        for node in HOSTS:
+            lab.freeze(node, "corosync")
+        time.sleep(8)  # As below, so that both runs find the storage rested.
+        alone = self.run_pgbench(seconds)
+        for node in HOSTS:
+            lab.thaw(node, "corosync")
+        lab.wait(lambda: all(len(lab.members(node)) == len(HOSTS) for node in HOSTS), "Corosync has all members")
+        for node in HOSTS:
+            lab.start_daemon(node)
+        lab.wait_online()
+        lab.muster("node1", "resource", "refresh", "--wait")
+        lab.muster("node1", "configure", "property", "maintenance-mode=false", "--wait")
+        self.wait_redundant()
+        time.sleep(8)  # A new supervisor polls more often.
+        usual = self.run_pgbench(seconds)
+        slow = self.run_pgbench(seconds, 200)
+        self.run_pgbench(1)
+        self.wait_redundant()
+        print(f"muster: {usual:.0f} tps; {slow:.0f} with a slow standby, {alone:.0f} without a manager",
+              file=sys.stderr)
+        return {"slow standby, % of usual": 100 * slow / usual, "usual, % of no manager": 100 * usual / alone}
 
     def list_actions(self, since: float) -> list[str]:
         if "--trace" not in self.lab.command:
@@ -258,44 +339,58 @@ class Patroni(Cluster):
         reply = self.lab.run("client", "curl", f"http://{HOSTS[primary]}:8008/cluster").stdout
         return [member["role"] for member in json.loads(reply)["members"]].count("sync_standby") == 2
 
+    def post(self, node: str, path: str, body: dict[str, str]) -> None:
+        """A switchover is refused while the last report of its target shows a lag."""
+        self.lab.wait(lambda: self.lab.run("client", "curl", "-so", "/dev/null", "-w", "%{http_code}",
+                                           "-d", json.dumps(body), f"http://{HOSTS[node]}:8008/{path}").stdout != "412",
+                      path, pause_s=0.5)
+
     def switch_over(self, old: str, new: str) -> None:
-        self.lab.run("client", "curl", "-sS", "--fail-with-body", f"http://{HOSTS[old]}:8008/switchover",
-                     "-d", json.dumps({"leader": old, "candidate": new}))
+        self.post(old, "switchover", {"leader": old, "candidate": new})
+
+    def change_setting(self, primary: str, name: str, value: int) -> None:
+        for node in sorted(HOSTS, key=primary.__eq__):
+            self.query(node, f"alter system set {name} = {value}")
+            self.post(node, "restart", {})
 
 
-def plan_labs(system: str, rounds: int) -> list[list[float]]:
-    """Return the phases of the rounds for each lab. An outage depends on the age of the lease, so
-    the power cuts are spread over its period. Patroni's defaults take too long for a single lab."""
-    phases = [(number + 0.5) / rounds for number in range(rounds)]
-    return [phases[::2], phases[1::2]] if system == "patroni" and rounds > 1 else [phases]
-
-
-def measure(system: str, phases: list[float], options: argparse.Namespace) -> list[Times]:
+def measure_outages(system: str, options: argparse.Namespace) -> list[Times]:
+    """An outage depends on the age of the lease, so the power cuts are spread over its period."""
     cluster = Patroni(system, Lab(3, daemon=False, token_ms=options.token)) if system in TIMERS else \
-        Muster(system, Lab(3, "--watchdog", tree=options.tree,
-                           token_ms=options.token, trace=options.trace))
+        Muster(system, Lab(3, "--watchdog", tree=options.tree, token_ms=options.token, trace=options.trace))
     with cluster.lab, contextlib.ExitStack() as stack:
-        cluster.create(stack)
-        rounds = [cluster.measure("switchover", 0) | cluster.measure("power cut", phase)
-                  for phase in phases]
-    return rounds
+        cluster.create()
+        cluster.start_clients(stack, options.rate)
+        samples = [cluster.measure(event, (number + 0.5) / options.rounds)
+                   for event in EVENTS if event in options.parts for number in range(options.rounds)]
+    return samples
+
+
+def measure_throughput(options: argparse.Namespace) -> list[Times]:
+    cluster = Muster("muster", Lab(3, tree=options.tree, token_ms=options.token))
+    with cluster.lab:
+        install_slow_disk(cluster.lab, "node3")
+        cluster.create()
+        cluster.run_pgbench(options.seconds)
+        samples = [cluster.measure_throughput(options.seconds) for _ in range(options.rounds)]
+    return samples
 
 
 def report(results: dict[str, list[Times]]) -> bool:
     """Return whether Muster meets all targets that this run can evaluate."""
-    medians = {}
-    print(f"{'':<14}" + "".join(f"{column:>21}" for column in COLUMNS))
-    for system, rounds in results.items():
-        columns = [[times[column] for times in rounds] for column in COLUMNS]
-        medians[system] = [statistics.median(values) for values in columns]
-        print(f"{system:<14}" + "".join(
-            f"{statistics.median(values):.2f} ({min(values):.2f}-{max(values):.2f})".rjust(21)
-            for values in columns))
-    peer = medians.get("patroni", [float("inf")] * len(COLUMNS))
-    targets = (min(1, peer[0]), peer[1], min(6, peer[2] / 4), peer[3])
-    missed = [f"missed: {column} of {value:.2f} s; the target is {target:.2f} s"
-              for column, value, target in zip(COLUMNS, medians.get("muster", []), targets)
-              if value > target]
+    medians: dict[str, Times] = {system: {} for system in SYSTEMS}
+    for system, samples in results.items():
+        for name in {name: None for sample in samples for name in sample}:
+            values = [sample[name] for sample in samples if name in sample]
+            medians[system][name] = statistics.median(values)
+            print(f"{system:14} {name:26} {medians[system][name]:6.2f} ({min(values):.2f}-{max(values):.2f})")
+    own, factors = medians["muster"], {"switchover outage": 0.5, "backlog outage": 0.5, "power cut outage": 0.25}
+    most = {name: value * factors.get(name, 1) for name, value in medians["patroni"].items()}
+    most["setting outage"] = own.get("switchover outage", float("inf"))
+    most["power cut outage"] = min(6, most.get("power cut outage", 6))
+    least = {"slow standby, % of usual": 90, "usual, % of no manager": 98}
+    missed = [f"missed: {name} is {value:.2f}; the target is {least.get(name) or most[name]:.2f}"
+              for name, value in own.items() if not least.get(name, 0) <= value <= most.get(name, value)]
     print(*missed, sep="\n")
     return not missed
 
@@ -304,34 +399,31 @@ def main() -> int:
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--system", choices=SYSTEMS, action="append")
-    parser.add_argument("--jobs", type=int, default=3, help="Patroni's labs that run at once (default: 3)")
+    parser.add_argument("--system", choices=SYSTEMS, action="append", help="default: muster and patroni")
+    parser.add_argument("--parts", nargs="+", choices=(*EVENTS, "throughput"), default=(*EVENTS, "throughput"))
+    parser.add_argument("--rate", type=int, default=300, metavar="TPS", help="during the events (default: 300)")
+    parser.add_argument("--seconds", type=int, default=10, help="of each run for the throughput (default: 10)")
     parser.add_argument("--token", type=int, default=TOKEN_MS, metavar="MS")
     parser.add_argument("--trace", action="store_true", help="show the times of Muster's actions")
     parser.add_argument("--tree", metavar="DIR")
     options = parser.parse_args()
-    if min(options.rounds, options.jobs) < 1:
-        parser.error("--rounds and --jobs must be at least 1")
-    systems = options.system or SYSTEMS
+    if min(options.rounds, options.rate, options.seconds) < 1:
+        parser.error("--rounds, --rate and --seconds must be at least 1")
+    systems = options.system or ("muster", "patroni")
     programs = [f"{BINDIR}/initdb", *(("patroni", "etcd") if TIMERS.keys() & systems else ())]
     if os.geteuid() != 0 or not all(map(shutil.which, programs)):
         print('cts/bench/postgresql.py: needs root and "cts/packages bench"', file=sys.stderr)
         return 77
-    results = {}
-    with concurrent.futures.ProcessPoolExecutor(options.jobs) as pool:
-        runs = {}
-        for system in sorted(systems, key=lambda name: name in TIMERS):
-            runs[system] = [pool.submit(measure, system, phases, options)
-                            for phases in plan_labs(system, options.rounds)]
-            if system not in TIMERS:  # Its switchover takes CPU time; Patroni's waits for timers.
-                concurrent.futures.wait(runs[system])
-        for system, labs in runs.items():
-            try:
-                results[system] = [times for lab in labs for times in lab.result()]
-            except LabError as error:
-                print(f"cts/bench/postgresql.py: {system}: {error}", file=sys.stderr)
-    print(f"Seconds: median (least-most) of {options.rounds} rounds\n")
-    return 0 if report(results) and len(results) == len(runs) else 1
+    results: dict[str, list[Times]] = {system: [] for system in systems}
+    try:
+        for system in systems if set(EVENTS) & set(options.parts) else ():
+            results[system] += measure_outages(system, options)
+        if "muster" in systems and "throughput" in options.parts:
+            results["muster"] += measure_throughput(options)
+    finally:
+        print(f"Seconds or percent: median (least-most) of {options.rounds} rounds\n")
+        is_met = report(results)
+    return 0 if is_met else 1
 
 
 if __name__ == "__main__":
