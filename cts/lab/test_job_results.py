@@ -176,6 +176,9 @@ class Results(LabTest):
         head, gap, tail, last = (next(lines) for _ in range(4))
         self.assertEqual(last, "alive\n")
         self.assertEqual(gap, f"[muster: {20000002 - len(head) - len(tail)} bytes omitted]\n")
+        done = self.tool("job", "output", job, node="node2")
+        self.assertEqual((done.returncode, done.stdout[-6:]), (1, "alive\n"))
+        self.assertIn("output is truncated", done.stderr)
         self.assertEqual([usage["node"] for usage in self.json("show", job)["usage"]], ["node2"])
 
     def test_request_for_output_ends_when_its_node_leaves(self):

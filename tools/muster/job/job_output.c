@@ -38,6 +38,7 @@ struct reader {
     int64_t offset;
     bool is_old_daemon;  /* Release 0.2 knows no run numbers. */
     bool has_new_output; /* Something was printed since the last pause. */
+    bool is_truncated;
 };
 
 static int
@@ -100,6 +101,12 @@ emit_omission_notice(struct reader *reader, int64_t size)
         mu_text_format(digits + 2 * i, 3, "%02x", (unsigned char)text[i]);
     }
     emit_output(reader, digits);
+    if (!reader->is_truncated) {
+        mu_tool_warn(reader->tool,
+                     "the output is truncated: a node keeps only its beginning and its end; submit "
+                     "jobs with so much output with --output FILE");
+    }
+    reader->is_truncated = true;
 }
 
 /* ---- The task and its runs ------------------------------------------------------------ */
@@ -238,6 +245,7 @@ chunk_print(struct reader *reader, int64_t *ret_size)
             "the output is truncated: its node could not store the rest; run \"muster job show %s\"",
             task_name(reader));
         reader->offset = mu_field_number(facts, "offset");
+        reader->is_truncated = true;
     }
     json_decref(answer.result);
     if (!code && ferror(stdout)) {
@@ -297,6 +305,7 @@ follow(struct reader *reader)
             }
             reader->run = mu_field_number(next, "run");
             reader->offset = 0;
+            reader->is_truncated = false;
             continue;
         }
         if (reader->run == 0 && !reader->is_old_daemon && mu_tool_now_ms() >= start_by_ms) {
@@ -411,5 +420,5 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
     mu_text_buffer_init(&reader.collected, &tool->arena);
     code = code ? code : task_output_print(&reader);
     json_decref(reader.job);
-    return code;
+    return !code && reader.is_truncated ? MU_TOOL_FAILED : code;
 }
