@@ -56,6 +56,8 @@ static const struct service_case {
      .variables = "A='1'\r\nB=2\\\n\n"},
     {.drop_in = "\xEF\xBB\xBF[Service]\r\nTimeoutStopSec=1h\r\n",
      .directives = "[Service]\nTimeoutStopSec=1h\n"},
+    {.environment = "# Agents\rA=1\rB='2'\r", .variables = "A=1\nB='2'\n"},
+    {.drop_in = "[Service]\rTimeoutStopSec=1h\r", .directives = "[Service]\nTimeoutStopSec=1h\n"},
     {.drop_in = "[Service]\nTimeoutStopSec=60", .warning = "TimeoutStopSec="},
     {.drop_in = "[Service]\nEnvironmentFile=/etc/%p.env", .warning = "EnvironmentFile="},
     {.drop_in = "[Service]\nEnvironment=A=%n B=%%n",

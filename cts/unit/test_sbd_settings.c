@@ -36,6 +36,7 @@ static const char *const two_disks[] = {
     "SBD_DEVICE=\"/dev/a;\\\n/dev/b\"\n",
     "SBD_DEVICE=\"/dev/a;\n    /dev/b\"\n",
     "SBD_DEVICE=/dev/old\n# don't\nSBD_DEVICE=\"/dev/a;/dev/b;/dev/a\"\n",
+    "# Disks\rSBD_DEVICE=/dev/a;\\\r/dev/b\rSBD_STARTMODE=always\r",
     "SBD_OPTS=\"-d/dev/b\"\nSBD_DEVICE=/dev/a\n",
 };
 

@@ -37,6 +37,22 @@ unquote(struct mu_arena *arena, const char *text)
                : text;
 }
 
+/* systemd also ends a line at a single CR. The CR of a CRLF is trimmed as whitespace. */
+static bool
+is_line_end(const char *at)
+{
+    return *at == '\0' || *at == '\n' || (*at == '\r' && at[1] != '\n');
+}
+
+static const char *
+line_skip(const char *at)
+{
+    while (!is_line_end(at)) {
+        at++;
+    }
+    return at;
+}
+
 static const char *
 character_skip(const char *at)
 {
@@ -134,7 +150,7 @@ mu_assignment_parse_unit(struct mu_arena *arena, const char *path, const char *t
         text += strlen(BYTE_ORDER_MARK);
     }
     while (*text != '\0') {
-        const char *end = text + strcspn(text, "\n");
+        const char *end = line_skip(text);
         const char *line = trim(arena, text, end);
         size_t length = strlen(line);
         bool is_continued = length > 0 && line[length - 1] == '\\';
@@ -171,7 +187,7 @@ value_skip(const char *at, const char **ret_closer)
         }
         at = end;
     }
-    while (*at != '\0' && *at != '\n') {
+    while (!is_line_end(at)) {
         *ret_closer = mu_text_equal(at, "\\") ? "\n" : "";
         at = character_skip(at);
     }
@@ -183,7 +199,7 @@ mu_assignment_parse_environment(struct mu_arena *arena, const char *path, const 
                                 mu_assignments *list)
 {
     for (text += strspn(text, SPACES); *text != '\0'; text += strspn(text, SPACES)) {
-        const char *end = text + strcspn(text, *text == '#' || *text == ';' ? "\n" : "=\n");
+        const char *end = text + strcspn(text, *text == '#' || *text == ';' ? "\r\n" : "=\r\n");
 
         if (*end == '=') {
             struct mu_assignment one = {.path = path};

@@ -45,7 +45,8 @@ skip_any(struct cursor *cursor, const char *set)
 static void
 skip_line(struct cursor *cursor)
 {
-    while (cursor->at < cursor->text.size && !skip_prefix(cursor, "\n")) {
+    while (cursor->at < cursor->text.size && !skip_prefix(cursor, "\n") &&
+           !skip_prefix(cursor, "\r")) {
         cursor->at++;
     }
 }
@@ -63,10 +64,11 @@ value_read(struct cursor *cursor, char value[VALUE_SIZE])
     while (peek(cursor) != '\0' && length < VALUE_SIZE - 1) {
         char next = peek(cursor);
 
-        if (!quote && (next == '\n' || (next == '#' && (length == 0 || kept < length)))) {
+        if (!quote && (strchr("\r\n", next) || (next == '#' && (length == 0 || kept < length)))) {
             break;
         }
-        if (quote != '\'' && (skip_prefix(cursor, "\\\n") || skip_prefix(cursor, "\\\r\n"))) {
+        if (quote != '\'' && (skip_prefix(cursor, "\\\n") || skip_prefix(cursor, "\\\r\n") ||
+                              skip_prefix(cursor, "\\\r"))) {
             continue;
         }
         cursor->at++;
