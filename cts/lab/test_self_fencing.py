@@ -398,6 +398,7 @@ class NoThirdVoter(LabTest):
         lab.cut("remote1")
         lab.boot("remote1")
         lab.wait(lambda: "the watchdog is untested" in status(), "status has the notice")
+        self.assertRegex(status(), r"can\s+run\s+twice")
         self.assertEqual(wait_ms(), 57000)
         self.assertIn("remote1: the watchdog is untested", self.tool("check").stdout)
         lab.watchdog_mode("remote1", "ok")
