@@ -138,6 +138,7 @@ struct mu_pg_agent {
     bool awaits_flush; /* A process of the primary waits for the WAL's storage. */
     bool has_logical_slots;
     int64_t observed_ms, reloaded_ms, checkpoint_failed_ms;
+    int64_t awaited_ms; /* When the synchronous standbys were changed; 0: that has taken effect. */
 
     /* repair.c */
     const char *repair_state; /* While a rewind or a copy runs. */

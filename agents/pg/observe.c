@@ -339,6 +339,7 @@ mu_pg_observe(struct mu_pg_agent *agent)
     struct mu_pg_facts *facts = &agent->facts;
     struct mu_pg_server_facts *server = &facts->server;
     const size_t kept = offsetof(struct mu_pg_server_facts, is_responding);
+    bool is_current;
 
     memset((char *)server + kept, 0, sizeof(*server) - kept);
     facts->source = (struct mu_pg_source_facts){0};
@@ -346,8 +347,14 @@ mu_pg_observe(struct mu_pg_agent *agent)
     facts->nonce = (uint64_t)mu_clock_wall_ms();
     facts->wall_s = facts->nonce / 1000;
     facts->is_demoting = mu_pg_has_file(agent, agent->run_directory, "demoting");
-    if (!mu_pg_cluster_read(agent)) {
-        return false;
+    is_current = mu_pg_cluster_read(agent);
+    if (!is_current) {
+        /* Commits wait during a change of the standbys, so the primary completes it with its last
+         * view. The policy is safe with a view of any age. */
+        if (agent->awaited_ms == 0) {
+            return false;
+        }
+        agent->view = facts->cluster;
     }
     if (agent->view.record.term != facts->cluster.record.term) {
         mu_pg_sql_close(&agent->source);
@@ -365,6 +372,8 @@ mu_pg_observe(struct mu_pg_agent *agent)
     if (server->role == MU_PG_PRIMARY && server->is_responding) {
         facts->peers =
             mu_pg_peers_evaluate(agent->peers, facts, agent->free_bytes, mu_clock_now().ms);
+    } else if (!is_current) {
+        return false;
     }
     if (mu_pg_policy_has_source(facts) && !server->is_streaming && !facts->is_promoting &&
         !facts->cluster.record.ballot) {

@@ -18,7 +18,8 @@ needs_vote(const struct mu_pg_facts *facts)
     return facts->cluster.record.is_quorum && facts->cluster.record.primary != facts->self;
 }
 
-/* A planned stop ends the quorum first, so that any single holder can take over. */
+/* A planned stop ends the quorum first, so that any single holder can take over. In maintenance,
+ * no standby votes, but none is promoted either. */
 bool
 mu_pg_quorum_is_wanted(const struct mu_pg_facts *facts, mu_pg_nodes holders)
 {
@@ -26,8 +27,9 @@ mu_pg_quorum_is_wanted(const struct mu_pg_facts *facts, mu_pg_nodes holders)
 
     return facts->settings.is_quorum && !facts->settings.is_async && !facts->is_demoting &&
            __builtin_popcountll(standbys) >= 2 &&
-           (facts->server.is_uncontrolled ? facts->server.is_quorum
-                                          : !(standbys & ~voters_select(facts)));
+           (facts->server.is_uncontrolled || !facts->cluster.is_managed
+                ? facts->server.is_quorum
+                : !(standbys & ~voters_select(facts)));
 }
 
 bool

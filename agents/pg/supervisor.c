@@ -37,7 +37,6 @@ static struct {
     int64_t error_since_ms;
     int64_t floor_ms, reviewed_ms, scan_at_ms;
     bool has_unlogged_tables;
-    int64_t awaited_ms; /* When the synchronous standbys were changed; 0: that has taken effect. */
     bool has_role;
     bool is_state_unwritable;
 } loop = {.lock_fd = -1};
@@ -146,7 +145,7 @@ step_perform(struct mu_pg_agent *agent, const struct mu_pg_step *step)
     case MU_PG_AWAIT:
         *progress = (struct mu_pg_progress){.claimed_term = progress->claimed_term};
         mu_pg_sql_close(&agent->checkpoint);
-        loop.awaited_ms = mu_clock_now().ms;
+        agent->awaited_ms = mu_clock_now().ms;
         return mu_pg_server_configure(agent, step);
     case MU_PG_CHECKPOINT:
         return checkpoint_begin(agent);
@@ -310,8 +309,8 @@ housekeeping_run(struct mu_pg_agent *agent)
     if (is_primary && server->is_responding && !loop.has_role) {
         loop.has_role = mu_pg_sql_ensure_role(agent);
     }
-    if (loop.awaited_ms != 0 && server->is_applied) {
-        loop.awaited_ms = 0;
+    if (agent->awaited_ms != 0 && server->is_applied) {
+        agent->awaited_ms = 0;
         if (is_primary && loop.has_role && server->awaited) {
             mu_pg_sql_release_commits(agent);
         }
@@ -392,7 +391,7 @@ round_run(struct mu_pg_agent *agent)
         return true;
     }
     housekeeping_run(agent);
-    if (began_ms - loop.awaited_ms >= ERROR_DELAY_MS) {
+    if (began_ms - agent->awaited_ms >= ERROR_DELAY_MS) {
         summary_publish(agent, error_select(agent));
     }
     return mu_pg_restart_update(agent, error_select(agent));

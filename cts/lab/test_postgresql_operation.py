@@ -85,6 +85,23 @@ class Failures(QuorumTest):
         self.good("configure", "delete", "never")
         self.parameter("standby_timeout", "5s")
 
+    def test_a_change_of_the_standbys_is_completed_without_the_daemon(self):
+        self.parameter("standby_timeout", "60s")
+        self.recover()
+        sender = self.database.execute(self.primary, "select min(pid) from pg_stat_replication")[0]
+        self.lab.run(self.primary, "kill", "-STOP", sender)
+        self.parameter("mode", "sync")
+        self.await_setting("no standby")
+        self.good("configure", "property", "maintenance-mode=true", "--wait")
+        self.lab.stop_daemon(self.primary)
+        self.lab.run(self.primary, "kill", "-CONT", sender)
+        self.database.wait_for_writes()
+        self.lab.start_daemon(self.primary)
+        self.lab.wait_online()
+        self.good("configure", "property", "maintenance-mode=false", "--wait")
+        self.parameter("mode", "quorum")
+        self.parameter("standby_timeout", "5s")
+
     def test_the_standby_whose_replay_is_free_is_promoted(self):
         blocked, free = self.standbys
         self.database.execute(self.primary, "create table report ()")

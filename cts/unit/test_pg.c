@@ -655,6 +655,16 @@ START_TEST(a_quorum_ends_in_doubt_and_after_its_setting)
 }
 END_TEST
 
+START_TEST(maintenance_keeps_a_quorum)
+{
+    primary_init();
+    node.settings.is_quorum = node.server.is_quorum = true;
+    ck_assert(!mu_pg_quorum_is_wanted(&node, SELF | OTHER | THIRD));
+    node.cluster.is_managed = false;
+    ck_assert(mu_pg_quorum_is_wanted(&node, SELF | OTHER | THIRD));
+}
+END_TEST
+
 static int
 score_get(void)
 {
@@ -820,6 +830,7 @@ main(void)
     tcase_add_test(tests, a_vote_is_the_final_position_of_intact_data);
     tcase_add_test(tests, only_the_last_data_of_a_primary_keeps_its_timeline);
     tcase_add_test(tests, a_restart_takes_one_node_at_a_time_and_ends_at_a_failure);
+    tcase_add_test(tests, maintenance_keeps_a_quorum);
     tcase_add_test(tests, a_quorum_ends_in_doubt_and_after_its_setting);
     tcase_add_test(tests, commits_outrank_slots_and_slots_outrank_speed);
     tcase_add_test(tests, a_full_primary_yields_late_and_only_to_a_possible_successor);
