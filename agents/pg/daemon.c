@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "agents/pg/agent.h"
+#include "agents/pg/quorum.h"
 #include "agents/pg/turn.h"
 #include "base/value.h"
 #include "doc/doc.h"
@@ -276,6 +277,8 @@ reports_read(struct mu_pg_agent *agent)
 bool
 mu_pg_daemon_read(struct mu_pg_agent *agent)
 {
+    const mu_pg_nodes voters = mu_pg_quorum_select_voters(&agent->view);
+
     (void)events_drain(agent);
     if ((!agent->events && !request_send(agent, &agent->events, muster_request("events"), NULL)) ||
         (!agent->cib && !record_read(agent))) {
@@ -291,7 +294,9 @@ mu_pg_daemon_read(struct mu_pg_agent *agent)
     }
     reports_read(agent);
     agent->is_deleted &= muster_is_true(agent->nodes, "quorate");
-    return true;
+    /* A standby can withdraw its vote for a maintenance before the event of that arrives here. */
+    return !(voters & agent->view.online & ~mu_pg_quorum_select_voters(&agent->view)) ||
+           status_read(agent);
 }
 
 bool

@@ -1,15 +1,21 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "agents/pg/quorum.h"
 
-static mu_pg_nodes
-voters_select(const struct mu_pg_facts *facts)
+mu_pg_nodes
+mu_pg_quorum_select_voters(const struct mu_pg_cluster_facts *cluster)
 {
     mu_pg_nodes nodes = 0;
 
-    for (mu_pg_nodes rest = facts->cluster.online & ~facts->self; rest; rest &= rest - 1) {
-        nodes |= facts->cluster.reports[__builtin_ctzll(rest)].can_vote ? rest & -rest : 0;
+    for (mu_pg_nodes rest = cluster->online; rest; rest &= rest - 1) {
+        nodes |= cluster->reports[__builtin_ctzll(rest)].can_vote ? rest & -rest : 0;
     }
     return nodes;
+}
+
+static mu_pg_nodes
+voters_select(const struct mu_pg_facts *facts)
+{
+    return mu_pg_quorum_select_voters(&facts->cluster) & ~facts->self;
 }
 
 static bool

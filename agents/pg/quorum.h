@@ -16,6 +16,9 @@
 
 #include "agents/pg/policy.h"
 
+/* Returns the online nodes that can vote. */
+mu_pg_nodes mu_pg_quorum_select_voters(const struct mu_pg_cluster_facts *cluster);
+
 /* Returns whether the primary should wait for only a quorum of 'holders'. */
 bool mu_pg_quorum_is_wanted(const struct mu_pg_facts *facts, mu_pg_nodes holders);
 
