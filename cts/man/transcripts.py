@@ -43,6 +43,7 @@ WITHOUT = {"top": "it is a full screen",
            "replay": "times and digests, in doc/operations/post-mortem.md",
            "fence disk": "a random UUID, in cts/tools/test_fence_disk.py",
            "cluster copy": "files that differ, in cts/lab/test_copy.py",
+           "postgresql reload": "a database, in doc/recipes/postgresql.md",
            "cluster force-start": "a power loss, in cts/lab/test_minority.py",
            # These change machines: cts/lab/test_setup.py runs them.
            "cluster init": "a new machine", "cluster join": "another one",
