@@ -17,8 +17,8 @@ mu_pg_turn_get_name(enum mu_pg_turn turn)
 enum mu_pg_turn
 mu_pg_turn_parse(const char *text)
 {
-    return MU_FIND_INDEX(one, turn_names, MU_COUNT(turn_names), MU_PG_TURN_NONE,
-                         text && **one && strncmp(text, *one, strlen(*one)) == 0);
+    return (enum mu_pg_turn)MU_FIND_INDEX(one, turn_names, MU_COUNT(turn_names), MU_PG_TURN_NONE,
+                                          text && **one && strncmp(text, *one, strlen(*one)) == 0);
 }
 
 /* Lower ranks restart first. */
