@@ -152,7 +152,10 @@ class BadInput(JobTest):
                                "trap '' TERM; setsid sleep 1000 & while :; do sleep 1; done")
         self.assertEqual(self.tool("job", "wait", endless).returncode, 124)
         self.assertEqual(self.tool("job", "wait", stubborn).returncode, 124)
-        self.assertLess(len(self.good("job", "output", endless)), 20 << 20)
+        output = self.tool("job", "output", endless)
+        self.assertEqual(output.returncode, 1)
+        self.assertIn("truncated", output.stderr)
+        self.assertLess(len(output.stdout), 20 << 20)
         for node in self.lab.nodes:
             self.assertEqual(self.lab.processes(node, "sleep 1000"), {})
 

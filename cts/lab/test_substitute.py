@@ -20,7 +20,9 @@ class Replacement(LabTest):
     survivors = ("node1", "node2")
 
     def entry(self, node):
-        return next(one for one in self.status()["nodes"] if one["name"] == node)
+        """A daemon that has just started lists no nodes."""
+        return self.lab.wait(lambda: next((one for one in self.status().get("nodes", []) if one["name"] == node), None),
+                             f"the status has {node}")
 
     def refusals(self):
         return sum(Path(self.lab.places.log_dir(node), "musterd.log").read_text().count(REFUSAL)
