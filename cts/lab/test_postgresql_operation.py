@@ -130,10 +130,12 @@ class Failures(QuorumTest):
             self.database.wait_for_writes()
         self.assertEqual(self.database.attributes("replication-state", old)[old], "primary")
         delay_flushes(self.lab, old, 600000)
-        self.lab.wait(lambda: self.database.find_primary() in self.standbys, "a failover")
-        self.await_attribute(old, "replication-problem", "storage completes no flush")
-        self.assertIn("storage hangs", str(self.status()["problems"]))
-        delay_flushes(self.lab, old, 0)
+        try:
+            self.lab.wait(lambda: self.database.find_primary() in self.standbys, "a failover")
+            self.await_attribute(old, "replication-problem", "storage completes no flush")
+            self.assertIn("storage hangs", self.good("history", "--format", "json"))
+        finally:
+            delay_flushes(self.lab, old, 0)
 
 
 class Settings(QuorumTest):
@@ -162,7 +164,10 @@ class Settings(QuorumTest):
         self.lab.wait(lambda: self.everywhere("show work_mem") == ["7MB"] * 3, "the reload")
         self.assertCountEqual(self.everywhere("show jit"), ["off", "on", "on"])
         self.await_attribute(self.standbys[0], "replication-notice", "restart is pending for max_connections")
-        self.good("resource", "restart", CLONE)
+        self.good("configure", "load", "update", "-", "--wait",
+                  text=f"primitive app ocf:heartbeat:Dummy\norder app-last Mandatory: {CLONE}:promote app:start\n")
+        self.assertIn('"app"', self.good("resource", "restart", CLONE, "--format", "json"))
+        self.good("--force", "configure", "delete", "app", "--wait")
         self.assertEqual(self.everywhere("show max_connections"), ["60"] * 3)
         self.await_health()
 

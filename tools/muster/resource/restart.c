@@ -11,6 +11,7 @@
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/timespec.h"
 #include "tools/common/client/live.h"
+#include "tools/common/client/snapshot.h"
 #include "tools/common/preview/forecast.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/resource/restart_rolling.h"
@@ -262,6 +263,43 @@ settle(struct mu_tool *tool, struct restart *restart, json_t **ret_status)
     return mu_live_wait(tool, SETTLE_WAIT_MS, is_enough, restart, ret_status, &is_done);
 }
 
+static void
+id_add(struct mu_tool *tool, struct restart *restart, const char *id)
+{
+    char **ids = mu_arena_new(&tool->arena, char *, (size_t)restart->count + 1);
+
+    for (int i = 0; i < restart->count; i++) {
+        if (mu_text_equal(restart->ids[i], id)) {
+            return;
+        }
+        ids[i] = restart->ids[i];
+    }
+    ids[restart->count++] = mu_arena_strdup(&tool->arena, id);
+    restart->ids = ids;
+}
+
+/* The scheduler does not see a rolling restart, so it restarts nothing that is ordered after it. */
+static int
+dependents_add(struct mu_tool *tool, struct restart *restart, const char *id)
+{
+    const struct mu_snapshot *snapshot;
+    const int code = mu_snapshot_get(tool, &snapshot);
+    const struct mu_config *config = code ? NULL : snapshot->config;
+    const uint32_t own = config ? mu_config_find_resource(config, id) : MU_CONFIG_NONE;
+
+    for (uint32_t i = 0; own != MU_CONFIG_NONE && i < config->orders_count; i++) {
+        const struct mu_config_order *order = &config->orders[i];
+
+        if (order->kind == MU_ORDER_MANDATORY && order->is_symmetrical &&
+            order->first != MU_CONFIG_NONE && order->then != MU_CONFIG_NONE &&
+            mu_config_outermost(config, order->first) == mu_config_outermost(config, own) &&
+            *mu_live_places(tool, restart->before, config->resources[order->then].id)) {
+            id_add(tool, restart, config->resources[order->then].id);
+        }
+    }
+    return code;
+}
+
 /* Restarts the resources whose agents do that node by node, and leaves the others in 'restart'. */
 static int
 rolling_run(struct mu_tool *tool, struct restart *restart, json_t *answer)
@@ -274,17 +312,17 @@ rolling_run(struct mu_tool *tool, struct restart *restart, json_t *answer)
                mu_live_resource(restart->before, *id) || *mu_live_places(tool, restart->before, *id));
     int code = MU_TOOL_OK;
 
-    restart->ids = mu_arena_new(&tool->arena, char *, (size_t)count);
     restart->count = 0;
     for (int i = 0; i < count && !code; i++) {
         if (!are_known || !mu_restart_rolling_is_possible(tool, restart->before, ids[i])) {
-            restart->ids[restart->count++] = ids[i];
+            id_add(tool, restart, ids[i]);
             continue;
         }
         code = mu_restart_rolling_run(tool, restart->before, ids[i]);
         (void)json_array_append_new(
             answer, json_pack("{s:s, s:b, s:s}", "resource", ids[i], "restarted", !code, "places",
                               mu_live_places(tool, restart->before, ids[i])));
+        code = code ? code : dependents_add(tool, restart, ids[i]);
     }
     return code;
 }
