@@ -20,6 +20,7 @@
 #include "replica/job_health.h"
 #include "replica/safety.h"
 #include "replica/state_dump.h"
+#include "sched/sched.h"
 #include "sched/suspension.h"
 #include "show/balance.h"
 #include "show/show.h"
@@ -233,6 +234,26 @@ START_TEST(test_a_failure_waits_for_a_user)
     finish(1);
     control(MU_UPDATE_SKIP);
     ck_assert_str_eq(summary(), "running skipped updating pending 3");
+}
+END_TEST
+
+static bool
+is_in_standby(uint32_t node)
+{
+    return mu_sched_plan(&scratch, mu_state_make_snapshot(&state, 1, state.wall_ms, &scratch), 0)
+        ->nodes_before[node]
+        .is_standby;
+}
+
+START_TEST(test_a_failed_node_is_the_last_resort)
+{
+    start("");
+    state.nodes[1].state = state.nodes[2].state = MU_NODE_STATE_DOWN;
+    ck_assert(is_in_standby(0));
+    finish(1);
+    ck_assert(!is_in_standby(0));
+    state.nodes[2].state = MU_NODE_STATE_ACTIVE;
+    ck_assert(is_in_standby(0));
 }
 END_TEST
 
@@ -1388,6 +1409,7 @@ main(void)
     tcase_add_checked_fixture(tests, setup, teardown);
     tcase_add_test(tests, test_a_repeated_request_or_step_runs_nothing);
     tcase_add_test(tests, test_a_failure_waits_for_a_user);
+    tcase_add_test(tests, test_a_failed_node_is_the_last_resort);
     tcase_add_test(tests, test_no_node_reboots_after_an_earlier_one_has_failed);
     tcase_add_test(tests, test_pause_and_abort_let_the_command_finish);
     tcase_add_test(tests, test_a_node_that_returns_late_is_not_rebooted_again);

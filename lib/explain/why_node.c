@@ -99,9 +99,8 @@ mu_why_node(const struct mu_why *why, uint32_t node)
         const char *mark =
             mu_pair_find(status->attributes, status->attributes_count, MU_UPDATE_MARK);
 
-        return mu_text_equal_or_null(mark, MU_UPDATE_MARK_DRAINED)
-                   ? "the node is in standby for a cluster update"
-                   : "the node is in standby";
+        return mu_update_mark_is_drained(mark) ? "the node is in standby for a cluster update"
+                                               : "the node is in standby";
     }
     if (state->is_shutting_down) {
         return "the node is shutting down";

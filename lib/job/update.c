@@ -84,7 +84,7 @@ mu_update_is_node_drained(const struct mu_update *update, const char *name)
 {
     const char *mark = mu_update_get_node_mark(update, name);
 
-    return mark && strcmp(mark, MU_UPDATE_MARK_DRAINED) == 0;
+    return mu_update_mark_is_drained(mark);
 }
 
 bool

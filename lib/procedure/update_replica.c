@@ -327,7 +327,7 @@ is_marked_drained(const struct mu_status_node *node)
 {
     const char *mark = mu_pair_find(node->attributes, node->attributes_count, MU_UPDATE_MARK);
 
-    return mark && strcmp(mark, MU_UPDATE_MARK_DRAINED) == 0;
+    return mu_update_mark_is_drained(mark);
 }
 
 static bool

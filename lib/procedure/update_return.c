@@ -100,7 +100,7 @@ mu_update_return_find_failure(struct mu_arena *arena, const struct mu_snapshot *
         const struct mu_status_node *node = &status->nodes[i];
         const char *mark = mu_pair_find(node->attributes, node->attributes_count, MU_UPDATE_MARK);
 
-        if (mark && strcmp(mark, MU_UPDATE_MARK_DRAINED) == 0) {
+        if (mu_update_mark_is_drained(mark)) {
             continue; /* The update clears its failures, and probes it. */
         }
         for (uint32_t k = 0; !text && k < node->resources_count; k++) {

@@ -409,13 +409,29 @@ pair_cmp(const void *a, const void *b)
     return strcmp(((const struct mu_pair *)a)->name, ((const struct mu_pair *)b)->name);
 }
 
+/* A node is no last resort while its command still runs, or while it might reboot. */
+static const char *
+update_mark_get(const struct mu_jobs *jobs, const struct mu_state_node *node)
+{
+    const char *mark = mu_update_get_node_mark(&jobs->update, node->name);
+
+    return mu_update_mark_is_drained(mark) &&
+                   MU_ANY(one, jobs->update.nodes, jobs->update.nodes_count,
+                          one->is_failed && one->node_id == node->id &&
+                              (one->phase == MU_UPDATE_NODE_UPDATING ||
+                               one->phase == MU_UPDATE_NODE_PROBING)) &&
+                   !MU_ANY(run, jobs->runs, jobs->runs_count, run->node_id == node->id)
+               ? MU_UPDATE_MARK_FAILED
+               : mark;
+}
+
 /* The marks of a cluster update are derived, so that they outlive a reboot and no client can set or
  * remove them. */
 static void
 attributes_fill(const struct mu_state *state, const struct mu_state_node *from,
                 struct mu_arena *arena, struct mu_status_node *to)
 {
-    const char *mark = mu_update_get_node_mark(&state->jobs.update, from->name);
+    const char *mark = update_mark_get(&state->jobs, from);
     struct mu_update_services returns;
     struct mu_pair *pairs;
 

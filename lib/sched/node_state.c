@@ -178,7 +178,7 @@ mu_node_state_read_modes(struct mu_sched *sched, struct mu_sched_node *node)
     node->is_updated = mark && strncmp(mark, MU_UPDATE_MARK_DONE, strlen(MU_UPDATE_MARK_DONE)) == 0;
     node->is_suspect = mark && strcmp(mark, MU_UPDATE_MARK_SUSPECT) == 0;
     node->is_standby = attribute_is_true(sched, node->index, "standby") ||
-                       (mark && strcmp(mark, MU_UPDATE_MARK_DRAINED) == 0);
+                       mu_update_mark_is_drained(mark);
     node->is_in_maintenance = attribute_is_true(sched, node->index, "maintenance");
 }
 
@@ -333,6 +333,27 @@ quorum_policy_apply(struct mu_sched *sched)
     }
 }
 
+/* Half-installed software is a risk, but the alternative is a certain outage. */
+static void
+last_resort_admit(struct mu_sched *sched)
+{
+    if (!sched->is_updating ||
+        MU_ANY(node, sched->nodes, sched->nodes_count,
+               !node->is_remote && mu_state_is_well(node) &&
+                   (node->is_held || !(node->is_standby || node->is_shutting_down)))) {
+        return;
+    }
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        struct mu_sched_node *node = &sched->nodes[i];
+
+        if (!node->is_pending &&
+            mu_text_equal_or_null(transient_value(node->status, MU_UPDATE_MARK),
+                                  MU_UPDATE_MARK_FAILED)) {
+            node->is_standby = attribute_is_true(sched, i, "standby");
+        }
+    }
+}
+
 void
 mu_node_state_run(struct mu_sched *sched)
 {
@@ -362,6 +383,7 @@ mu_node_state_run(struct mu_sched *sched)
                               ? online_with_fencing(sched, node)
                               : online_without_fencing(sched, node);
     }
+    last_resort_admit(sched);
     quorum_policy_apply(sched);
 }
 

@@ -218,9 +218,8 @@ risks_warn(const struct mu_tool *tool)
 {
     mu_tool_warn(tool, "a clustered service that the command starts runs twice until the command "
                        "exits or the node reboots; disable the units of such services");
-    mu_tool_warn(tool,
-                 "while its command runs or has failed, a node takes over no service, even as "
-                 "the last node; --abort then releases it, if the cluster can store changes");
+    mu_tool_warn(tool, "while its command runs, a node takes over no service, even as "
+                       "the last node; --abort then releases it, if the cluster can store changes");
 }
 
 /* 'state' has the new update, before its first step. */
