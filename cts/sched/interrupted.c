@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/vec.h"
 #include "model/params.h"
 #include "sched/sched.h"
@@ -342,12 +343,7 @@ may_reconsider(const struct inspection *inspection)
             }
         }
     }
-    for (uint32_t i = 0; i < inspection->plan->warnings_count; i++) {
-        if (strstr(inspection->plan->warnings[i], "loop")) {
-            return true;
-        }
-    }
-    return strcmp(config->options.placement_strategy, "default") != 0;
+    return inspection->plan->has_loop || strcmp(config->options.placement_strategy, "default") != 0;
 }
 
 void
@@ -374,4 +370,42 @@ mu_interrupted_check(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         }
         inspection.snapshot = step(&inspection, is_ready);
     }
+}
+
+struct mu_interruption
+mu_interrupted_step(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                    const struct mu_plan *plan, unsigned choice)
+{
+    const struct inspection inspection = {.arena = arena, .snapshot = snapshot, .plan = plan};
+    const bool *is_ready = ready_find(&inspection);
+    struct mu_interruption next = {
+        .after = mu_inject_plan(arena, snapshot, mu_inject_find_step(arena, plan))};
+
+    for (uint32_t i = 0; i < plan->actions_count && !next.begun; i++) {
+        const uint32_t at = (i + choice) % plan->actions_count;
+
+        if (is_ready[at] && takes_time(&plan->actions[at]) && !plan->actions[at].in_flight) {
+            next.begun = &plan->actions[at];
+            next.during = begin(&inspection, at);
+        }
+    }
+    return next;
+}
+
+bool
+mu_interrupted_is_awaited(struct mu_arena *arena, const struct mu_plan *plan)
+{
+    const struct inspection inspection = {.arena = arena, .plan = plan};
+    const bool *is_ready = ready_find(&inspection);
+    const struct mu_action *begun =
+        MU_FIND(one, plan->actions, plan->actions_count, one->in_flight == OP_ID);
+
+    return begun &&
+           !MU_ANY(one, plan->actions, plan->actions_count,
+                   !one->in_flight && is_ready[one - plan->actions] && one->kind == begun->kind &&
+                       one->task == begun->task && one->task != MU_TASK_NOTIFY &&
+                       one->task != MU_TASK_STOP && one->node == begun->node &&
+                       one->op.interval_ms == begun->op.interval_ms &&
+                       mu_text_equal_or_null(one->op.name, begun->op.name) &&
+                       mu_text_equal_or_null(one->op.resource, begun->op.resource));
 }

@@ -151,7 +151,7 @@ def old_words_change(at):
         pairs = [pair for pair in clone.iterfind("meta_attributes/nvpair")
                  if pair.get("name") == "promotable"]
         if clone.tag == "clone" and pairs:
-            block = clone.find("meta_attributes")
+            block = next(one for one in clone.iterfind("meta_attributes") if pairs[0] in one)
             block.remove(pairs[0])
             clone.tag = "master"
     return True

@@ -1,18 +1,23 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cts/sched/properties.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/vec.h"
 #include "cts/sched/interrupted.h"
+#include "model/inactive.h"
 #include "model/params.h"
 #include "sched/sched.h"
+#include "whatif/audit_remote.h"
 #include "whatif/inject.h"
 
 enum {
     PLANS_MAX = 2, /* Until nothing is left to be done. */
-    WORST_PLANS_MAX = 4, /* Likewise, after something failed. */
+    SETTLED_PLANS_MAX = 8, /* Likewise, if the plans need not be exact. */
+    STEPS_MAX = 24, /* Plans that are interrupted after one step. */
     WORST_MAX = 3, /* Actions of a plan of which each may fail. */
     SHOWN_MAX = 4, /* Of what is wrong. */
 };
@@ -32,7 +37,6 @@ struct look {
 };
 
 static bool order_check(struct look *look);
-static void order_close(struct look *look);
 static bool comes_before(const struct look *look, uint32_t first,
                          uint32_t then);
 static void twice_check(struct look *look);
@@ -55,11 +59,10 @@ static int32_t clone_number(const struct look *look, uint32_t primitive,
                             const char *name, int32_t fallback);
 static void permuted_check(struct look *look,
                            const struct mu_snapshot *permuted);
-static bool has_loop(const struct mu_plan *plan);
 static void lines_make(struct look *look, const struct mu_snapshot *snapshot,
                        const struct mu_plan *plan, struct lines *lines);
 static int line_cmp(const void *a, const void *b);
-static unsigned settled_check(struct look *look);
+static void exact_check(struct look *look);
 static void left_tell(const struct look *look, const struct mu_snapshot *now,
                       const struct mu_plan *plan, unsigned plans);
 static bool may_reconsider(const struct look *look);
@@ -74,24 +77,183 @@ static const char *action_text(struct mu_arena *arena,
                                const struct mu_snapshot *snapshot,
                                const struct mu_action *action);
 
+static void
+plan_trace(const struct look *look)
+{
+    printf("plan%s:", look->plan->oscillation ? " (restrained)" : "");
+    for (uint32_t i = 0; i < look->plan->actions_count; i++) {
+        const struct mu_action *action = &look->plan->actions[i];
+
+        if (action->node != MU_PLAN_NONE) {
+            printf(" %s%s;", action_text(look->arena, look->snapshot, action),
+                   action->in_flight ? " (in flight)" : "");
+        }
+    }
+    printf("\n");
+}
+
+/* Returns whether the plan for 'snapshot' is safe. */
+static bool
+plan_check(struct look *look, const struct mu_snapshot *snapshot, unsigned flags)
+{
+    const size_t length = look->found->length;
+
+    look->snapshot = snapshot;
+    look->plan = mu_sched_plan(look->arena, snapshot, flags);
+    if (getenv("MUSTER_TRACE_PLANS")) {
+        plan_trace(look);
+    }
+    if (order_check(look)) {
+        twice_check(look);
+    }
+    return look->found->length == length;
+}
+
+/* Only their times order the results of two nodes. */
+static const struct mu_snapshot *
+time_advance(struct mu_arena *arena, const struct mu_snapshot *snapshot)
+{
+    struct mu_snapshot *later = mu_arena_copy(arena, snapshot, sizeof(*snapshot));
+
+    later->now_ms++;
+    return later;
+}
+
+/* A file leaves the state of a remote node to be derived from its connection, as Pacemaker does. A
+ * daemon knows that state, and keeps no history of a lost connection or of a node that is down. */
+static const struct mu_snapshot *
+live_make(struct mu_arena *arena, const struct mu_snapshot *file)
+{
+    const struct mu_snapshot *live =
+        mu_audit_remote_fill_node_states(arena, file, mu_sched_plan(arena, file, MU_SCHED_STATE));
+
+    for (uint32_t i = 0; i < file->status->nodes_count; i++) {
+        const enum mu_remote_state state = live->status->nodes[i].remote_state;
+        struct mu_snapshot *next;
+        struct mu_status *status;
+
+        if (state != MU_REMOTE_STATE_DOWN && state != MU_REMOTE_STATE_UNCLEAN) {
+            continue;
+        }
+        live = next = mu_inject_node_lost(arena, live, i);
+        next->status = status = mu_arena_copy(arena, next->status, sizeof(*status));
+        status->nodes[i].remote_state = state;
+        status->nodes[i].is_reconnect_delayed = file->status->nodes[i].is_reconnect_delayed;
+        if (state == MU_REMOTE_STATE_DOWN) {
+            mu_inactive_clear_history(arena, status, i);
+        }
+    }
+    return live;
+}
+
+/* Returns the number of plans. */
+static unsigned
+settled_check(struct look *look, const struct mu_snapshot *now)
+{
+    unsigned plans = 0;
+
+    for (; plan_check(look, time_advance(look->arena, now), 0) && !is_quiet(look->plan); plans++) {
+        if (plans == SETTLED_PLANS_MAX) {
+            left_tell(look, now, look->plan, plans);
+            break;
+        }
+        now = mu_inject_plan(look->arena, look->snapshot, look->plan);
+    }
+    return plans;
+}
+
+static void
+steps_check(struct look *look, const struct mu_snapshot *now)
+{
+    for (unsigned steps = 0;
+         plan_check(look, time_advance(look->arena, now), 0) && !is_quiet(look->plan); steps++) {
+        struct look other = *look;
+        struct mu_interruption next;
+
+        if (steps == STEPS_MAX) {
+            (void)settled_check(look, now);
+            return;
+        }
+        next = mu_interrupted_step(look->arena, look->snapshot, look->plan, steps);
+        if (next.begun && plan_check(&other, next.during, 0) &&
+            !mu_interrupted_is_awaited(look->arena, other.plan)) {
+            mu_text_buffer_add(look->found, "interrupted: %s is not awaited\n",
+                               action_text(look->arena, now, next.begun));
+        }
+        if (look->found->length > 0) {
+            return;
+        }
+        now = next.after;
+    }
+}
+
+static bool
+is_within(const struct mu_config *config, uint32_t resource, uint32_t top)
+{
+    return resource != MU_CONFIG_NONE && mu_config_outermost(config, resource) == top;
+}
+
+static bool
+is_named(const struct mu_config *config, const struct mu_config_colocation *one, uint32_t top)
+{
+    return is_within(config, one->dependent, top) || is_within(config, one->primary, top) ||
+           MU_ANY(set, one->sets, one->sets_count,
+                  MU_ANY(item, set->resources, set->resources_count, is_within(config, *item, top)));
+}
+
+/* Of two colocations of the same resources, the later one is applied first, as in Pacemaker. */
+static bool
+has_parallel_colocations(const struct mu_config *config)
+{
+    for (uint32_t i = 0; i < config->colocations_count; i++) {
+        for (uint32_t k = 0; k < i; k++) {
+            unsigned shared = 0;
+
+            for (uint32_t top = 0; top < config->resources_count; top++) {
+                shared += is_named(config, &config->colocations[i], top) &&
+                          is_named(config, &config->colocations[k], top);
+            }
+            if (shared > 1) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 unsigned
 mu_properties_check(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                     const struct mu_snapshot *permuted,
                     struct mu_text_buffer *found)
 {
-    struct look look = {.arena = arena, .snapshot = snapshot, .found = found};
+    struct look look = {.arena = arena, .found = found};
+    unsigned plans;
 
-    look.plan = mu_sched_plan(arena, snapshot, MU_SCHED_BARE);
-    if (!order_check(&look)) {
-        return 0; /* Everything else relies on it. */
+    if (!plan_check(&look, snapshot, MU_SCHED_BARE) || !plan_check(&look, snapshot, 0)) {
+        return 0;
     }
-    order_close(&look);
-    twice_check(&look);
-    if (!has_loop(look.plan)) {
+    /* Which ordering of a loop is given up depends on how they are listed. */
+    if (!look.plan->has_loop && !has_parallel_colocations(snapshot->config)) {
         permuted_check(&look, permuted);
     }
-    mu_interrupted_check(arena, snapshot, found);
-    return settled_check(&look);
+    snapshot = live_make(arena, snapshot);
+    plans = settled_check(&look, snapshot);
+    if (found->length == 0) {
+        steps_check(&look, snapshot);
+    }
+    return plans;
+}
+
+void
+mu_properties_check_exact(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                          struct mu_text_buffer *found)
+{
+    struct look look = {.arena = arena, .found = found};
+
+    if (plan_check(&look, snapshot, MU_SCHED_BARE)) {
+        mu_interrupted_check(arena, snapshot, found);
+        exact_check(&look);
+    }
 }
 
 void
@@ -99,9 +261,10 @@ mu_properties_check_worst(struct mu_arena *arena,
                           const struct mu_snapshot *snapshot,
                           struct mu_text_buffer *found)
 {
+    const struct mu_snapshot *live = live_make(arena, snapshot);
     const struct look look = {.arena = arena,
-                              .snapshot = snapshot,
-                              .plan = mu_sched_plan(arena, snapshot, MU_SCHED_BARE),
+                              .snapshot = live,
+                              .plan = mu_sched_plan(arena, live, 0),
                               .found = found};
 
     for (uint32_t k = 1; k <= WORST_MAX; k++) {
@@ -118,34 +281,13 @@ mu_properties_check_worst(struct mu_arena *arena,
     }
 }
 
+/* Returns whether 'before' has grown. */
 static bool
-order_check(struct look *look)
+order_extend(struct look *look)
 {
     const struct mu_plan *plan = look->plan;
+    bool has_grown = false;
 
-    for (uint32_t i = 0; i < plan->actions_count; i++) {
-        for (uint32_t k = 0; k < plan->actions[i].after_count; k++) {
-            if (plan->actions[i].after[k] >= i) {
-                mu_text_buffer_add(look->found,
-                                   "order: %s waits for what comes later\n",
-                                   action_text(look->arena, look->snapshot,
-                                               &plan->actions[i]));
-                return false;
-            }
-        }
-    }
-    return true;
-}
-
-static void
-order_close(struct look *look)
-{
-    const struct mu_plan *plan = look->plan;
-
-    look->row_size = plan->actions_count / 64 + 1;
-    look->before =
-        mu_arena_new(look->arena, uint64_t,
-                     (size_t)plan->actions_count * look->row_size + 1);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         uint64_t *row = &look->before[(size_t)i * look->row_size];
 
@@ -154,12 +296,36 @@ order_close(struct look *look)
             const uint64_t *other =
                 &look->before[(size_t)first * look->row_size];
 
+            has_grown |= !comes_before(look, first, i);
             for (uint32_t word = 0; word < look->row_size; word++) {
+                has_grown |= (other[word] & ~row[word]) != 0;
                 row[word] |= other[word];
             }
             row[first / 64] |= UINT64_C(1) << (first % 64);
         }
     }
+    return has_grown;
+}
+
+static bool
+order_check(struct look *look)
+{
+    const struct mu_plan *plan = look->plan;
+
+    look->row_size = plan->actions_count / 64 + 1;
+    look->before =
+        mu_arena_new(look->arena, uint64_t,
+                     (size_t)plan->actions_count * look->row_size + 1);
+    while (order_extend(look)) {
+    }
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        if (comes_before(look, i, i)) {
+            mu_text_buffer_add(look->found, "order: %s waits for itself\n",
+                               action_text(look->arena, look->snapshot, &plan->actions[i]));
+            return false;
+        }
+    }
+    return true;
 }
 
 static bool
@@ -195,7 +361,7 @@ starts_check(struct look *look, uint32_t start)
 {
     const struct mu_plan *plan = look->plan;
     const struct mu_action *action = &plan->actions[start];
-    const char *counted = ""; /* The last instance with a name of its own. */
+    uint32_t counted = MU_PLAN_NONE;
     int32_t active = 0;
 
     for (uint32_t i = 0; i < plan->before_count; i++) {
@@ -216,9 +382,9 @@ starts_check(struct look *look, uint32_t start)
                                look->snapshot->status->nodes[place->node].name);
             return;
         }
-        /* A unique instance takes one place of clone-max, on however many nodes it is active. */
-        active += !is_started(plan, place) && strcmp(place->resource, counted) != 0;
-        counted = place->instance ? "" : place->resource;
+        /* An instance takes one place of clone-max, on however many nodes it is active. */
+        active += !is_started(plan, place) && place->index != counted;
+        counted = place->index;
     }
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         active += is_start(&plan->actions[i]) &&
@@ -242,11 +408,16 @@ is_same(const struct mu_plan_placement *place, const struct mu_action *action)
                   action->instance ? action->instance : "") == 0;
 }
 
+/* An anonymous instance can be restarted under another number. */
 static bool
 is_started(const struct mu_plan *plan, const struct mu_plan_placement *place)
 {
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        if (is_start(&plan->actions[i]) && is_same(place, &plan->actions[i])) {
+        const struct mu_action *action = &plan->actions[i];
+
+        if (is_start(action) &&
+            (is_same(place, action) ||
+             (action->node == place->node && strcmp(action->op.resource, place->resource) == 0))) {
             return true;
         }
     }
@@ -348,7 +519,7 @@ is_ended(const struct look *look, const struct mu_plan_placement *place,
     const struct mu_plan *plan = look->plan;
     bool is_promotion = plan->actions[start].task == MU_TASK_PROMOTE;
 
-    for (uint32_t i = 0; i < start; i++) {
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *end = &plan->actions[i];
         bool is_end = end->kind == MU_ACTION_FENCE || mu_plan_is_implied_fencing(end)
                           ? end->task != MU_TASK_FENCE_ON
@@ -378,7 +549,8 @@ may_be_left(const struct look *look, const struct mu_plan_placement *place)
     const char *requires = mu_params_meta(&context, "requires", NULL);
     const struct mu_plan_node *node = &look->plan->nodes_before[place->node];
 
-    if (!requires && config->resources[place->primitive].remote_node != MU_CONFIG_NONE) {
+    if ((!requires && config->resources[place->primitive].remote_node != MU_CONFIG_NONE) ||
+        config->resources[place->primitive].agent_class == MU_AGENT_FENCE) {
         requires = "quorum";
     }
     return (node->is_unclean || node->is_pending || !node->is_online) &&
@@ -423,7 +595,7 @@ permuted_check(struct look *look, const struct mu_snapshot *permuted)
     size_t j = 0;
 
     lines_make(look, look->snapshot, look->plan, &first);
-    lines_make(look, permuted, mu_sched_plan(look->arena, permuted, MU_SCHED_BARE),
+    lines_make(look, permuted, mu_sched_plan(look->arena, permuted, 0),
                &second);
     while (shown < SHOWN_MAX &&
            (i < first.items.count || j < second.items.count)) {
@@ -444,19 +616,6 @@ permuted_check(struct look *look, const struct mu_snapshot *permuted)
     }
 }
 
-/* Which of the orderings that contradict each other is given up depends on how
- * they are listed; a warning names it. */
-static bool
-has_loop(const struct mu_plan *plan)
-{
-    for (uint32_t i = 0; i < plan->warnings_count; i++) {
-        if (strstr(plan->warnings[i], "loop")) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* A plan as lines that do not depend on the order of anything in it. */
 static void
 lines_make(struct look *look, const struct mu_snapshot *snapshot,
@@ -467,8 +626,13 @@ lines_make(struct look *look, const struct mu_snapshot *snapshot,
 
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         texts[i] = action_text(look->arena, snapshot, &plan->actions[i]);
+    }
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
         *mu_vec_add(look->arena, &lines->items) = texts[i];
         for (uint32_t k = 0; k < plan->actions[i].after_count; k++) {
+            if (mu_plan_is_sparing(&plan->actions[i], k)) {
+                continue; /* The plan is right without this edge too. */
+            }
             *mu_vec_add(look->arena, &lines->items) =
                 mu_text_make(look->arena, "%s after %s", texts[i],
                              texts[plan->actions[i].after[k]]);
@@ -516,8 +680,8 @@ has_connecting(const struct look *look, const struct mu_plan *plan)
     return false;
 }
 
-static unsigned
-settled_check(struct look *look)
+static void
+exact_check(struct look *look)
 {
     const struct mu_snapshot *now = look->snapshot;
     const struct mu_plan *plan = look->plan;
@@ -527,7 +691,7 @@ settled_check(struct look *look)
     while (!is_quiet(plan)) {
         if (plans == plans_max) {
             left_tell(look, now, plan, plans);
-            return plans;
+            return;
         }
         if (has_connecting(look, plan)) {
             plans_max = PLANS_MAX + 1;
@@ -538,7 +702,6 @@ settled_check(struct look *look)
             undone_check(look, now, plan);
         }
     }
-    return plans;
 }
 
 static void
@@ -630,25 +793,10 @@ worst_follow(const struct look *look, const struct mu_snapshot *now,
     struct look next = {.arena = look->arena, .found = &found};
 
     mu_text_buffer_init(&found, look->arena);
-    for (unsigned plans = 0; found.length == 0; plans++) {
-        struct mu_snapshot *later = mu_arena_copy(look->arena, now, sizeof(*now));
-
-        /* Only their times order the results of two nodes. */
-        later->now_ms++;
-        next.snapshot = now = later;
-        next.plan = mu_sched_plan(look->arena, now, MU_SCHED_BARE);
-        if (is_quiet(next.plan)) {
-            return;
-        }
-        if (plans == WORST_PLANS_MAX) {
-            left_tell(&next, now, next.plan, plans);
-        } else if (order_check(&next)) {
-            order_close(&next);
-            twice_check(&next);
-            now = mu_inject_plan(look->arena, now, next.plan);
-        }
+    (void)settled_check(&next, now);
+    if (found.length > 0) {
+        mu_text_buffer_add(look->found, "worst: %s, then %s", what, found.data);
     }
-    mu_text_buffer_add(look->found, "worst: %s, then %s", what, found.data);
 }
 
 static bool

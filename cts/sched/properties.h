@@ -2,26 +2,21 @@
 #ifndef MU_CTS_SCHED_PROPERTIES_H
 #define MU_CTS_SCHED_PROPERTIES_H
 
-/* Properties: what holds for the plan of every cluster, whatever the plan is?
+/* Properties: what holds for every plan that a daemon executes.
  *
- * order     No action waits for itself: each waits for such only as come
- *           before it in the plan.
- * twice     Whatever of the orders that the plan allows is taken, nothing is
- *           active, or promoted, more often than it may be, or starts where it
- *           has not been stopped.
- * permuted  The same cluster written down in another order has the same plan.
- * settled   Carried out and planned again nothing is left to be done. Where a
- *           plan learns something (a probe, a failure that is forgotten, a node
- *           that is down) or weighs things against each other that it moves,
- *           a second plan may be needed; a third never is. The second stops
- *           nothing that the first started, unless for such a reason. Only a
- *           plan that connects a remote or guest node allows for one more: the
- *           node is probed after that.
+ * order        No action waits for itself.
+ * twice        In no order that the plan allows is anything active, or promoted, more often than it
+ *              may be, or started where it has not been stopped.
+ * permuted     The same cluster written down in another order has the same plan.
+ * settled      A few plans later, nothing is left to be done.
+ * interrupted  That is also so if a new plan follows each of the first steps, as after unrelated
+ *              events. A plan knows the operations in flight, and does not repeat them.
  *
- * interrupted  Made again while it is carried out it is the same plan; see
- *           interrupted.h.
+ * A later plan may correct an earlier one. Stickiness, load and influence count only for active
+ * resources, as in Pacemaker, so a start can change the best placement. Users need an end to that.
  *
- * They are looked at for scenarios, conformance cases and made-up clusters. */
+ * Written scenarios and conformance cases have no such ties, so their bare plans must also be
+ * exact: they settle in two plans, the second undoes nothing, and interrupted.h holds. */
 
 #include "base/span.h"
 #include "base/text.h"
@@ -35,9 +30,13 @@ unsigned mu_properties_check(struct mu_arena *arena,
                              const struct mu_snapshot *permuted,
                              struct mu_text_buffer *found);
 
+/* Likewise for the exactness of the bare plan. */
+void mu_properties_check_exact(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                               struct mu_text_buffer *found);
+
 /* Likewise for what follows when one of its actions fails, or the node that does
- * it is lost meanwhile: nothing is active twice, and it comes to rest within
- * four plans. A few actions of the plan are tried. */
+ * it is lost meanwhile: nothing is active twice, and it settles.
+ * A few actions of the plan are tried. */
 void mu_properties_check_worst(struct mu_arena *arena,
                                const struct mu_snapshot *snapshot,
                                struct mu_text_buffer *found);

@@ -7,7 +7,7 @@ usage: properties.py [--worst] [FIRST-LAST | FILE...], in the build folder
 
 With --worst: at what follows when an action fails, or its node is lost meanwhile.
 With --conformance alone: the conformance cases of tiers 1 and 2 and those of bundles, in
-both ways. Without arguments: the seeds 1-1000 and, for remote nodes, 139588 and 190001-190100 of
+both ways and for exactness. Without arguments: the seeds 1-1000 and, for remote nodes, 139588 and 190001-190100 of
 generate.py; for bundles, BUNDLE_SEEDS; and the seeds that have failed. The scenarios look at
 themselves (run_sched)."""
 
@@ -28,8 +28,9 @@ TIER_MAX = 2
 BATCH_COUNT = 500
 BUNDLE_SEEDS = ["200001-200150", "200275-200275", "200392-200392", "250001-250050"]
 # Seeds that have failed, without and with --worst.
-FIXED_SEEDS = [128201, 130042, 172901, 195144, 196179, 198535, 230032]
-FIXED_WORST_SEEDS = [120960, 180046, 196122]
+FIXED_SEEDS = [128201, 130042, 172901, 195144, 196179, 198535, 230032, 141059, 141080, 176149, 181935,
+               185689, 196601, 408248, 7310795, 7311115, 7311541, 7323464]
+FIXED_WORST_SEEDS = [120960, 180046, 196122, 145241, 176026, 196113, 7325039]
 
 
 def spans(seeds):
@@ -80,7 +81,7 @@ def main():
     if words[:1] == ["--worst"]:
         program.append(words.pop(0))
     if sys.argv[1:] == ["--conformance"]:
-        rounds = [([PROGRAM], conformance()), ([PROGRAM, "--worst"], conformance())]
+        rounds = [([PROGRAM, *mode], conformance()) for mode in ([], ["--exact"], ["--worst"])]
     elif any(word.startswith("-") for word in words):
         print(__doc__, file=sys.stderr)
         return 2

@@ -4,7 +4,10 @@
  *
  * usage: run_properties CIB...
  *        run_properties --worst CIB...  looks at what follows failures instead
- *        run_properties --carried CIB   prints the <status> after the plan */
+ *        run_properties --exact CIB...  checks that the bare plan is exact instead
+ *        run_properties --carried CIB   prints the <status> after the plan
+ *
+ * With MUSTER_TRACE_PLANS=1, it prints each plan that it checks. */
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -47,7 +50,7 @@ snapshot_read(struct mu_arena *arena, struct mu_span xml,
 /* Returns lines that tell what does not hold, "" for nothing, and how many
  * plans it takes until nothing is left to be done. */
 static const char *
-cluster_check(struct mu_arena *arena, const char *path, bool is_worst,
+cluster_check(struct mu_arena *arena, const char *path, const char *mode,
               unsigned *ret_plans)
 {
     struct mu_span xml = file_read(arena, path);
@@ -68,7 +71,9 @@ cluster_check(struct mu_arena *arena, const char *path, bool is_worst,
         mu_text_buffer_add(&found, "it cannot be read: %s\n", err.text);
         return found.data;
     }
-    if (is_worst) {
+    if (strcmp(mode, "--exact") == 0) {
+        mu_properties_check_exact(arena, snapshot, &found);
+    } else if (strcmp(mode, "--worst") == 0) {
         mu_properties_check_worst(arena, snapshot, &found);
     } else {
         *ret_plans = mu_properties_check(arena, snapshot, permuted, &found);
@@ -101,8 +106,8 @@ carried_print(const char *path)
 int
 main(int argc, char **argv)
 {
-    bool is_worst = argc > 1 && strcmp(argv[1], "--worst") == 0;
-    int first = is_worst ? 2 : 1;
+    const char *mode = argc > 1 ? argv[1] : "";
+    int first = strcmp(mode, "--worst") == 0 || strcmp(mode, "--exact") == 0 ? 2 : 1;
     int failed = 0;
     int slow = 0;
 
@@ -117,7 +122,7 @@ main(int argc, char **argv)
         unsigned plans = 0;
 
         mu_arena_init(&arena, MU_SIZE_GIB(4));
-        found = cluster_check(&arena, argv[i], is_worst, &plans);
+        found = cluster_check(&arena, argv[i], mode, &plans);
         slow += plans > 1;
         failed += *found != '\0';
         while (*found) {

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Plans that lead nowhere are known by what would follow them, and leave everything
- * as it is; all others are carried out. */
+/* No configuration restarts a service endlessly, and no restraint prevents necessary work. */
 
 #include <check.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "explain/annotate.h"
 #include "model/cib_status.h"
@@ -15,29 +15,48 @@
 
 static struct mu_arena arena;
 
-/* One node without memory to give. The web is to be with the database, which needs
- * 'memory', and the database with the web. */
-static const struct mu_snapshot *
-cluster(const char *memory)
+#define PRIMITIVE(id, body) \
+    "<primitive id='" id "' class='ocf' provider='pacemaker' type='Dummy'>" body "</primitive>"
+#define PAIR(set, id, name, value) \
+    "<" set " id='" id name "s'><nvpair id='" id name "' name='" name "' value='" value \
+    "'/></" set ">"
+#define CPU(id, value) PAIR("utilization", id, "cpu", value)
+#define META(id, name, value) PAIR("meta_attributes", id, name, value)
+#define WITH(id, other, score) \
+    "<rsc_colocation id='" id "-with' rsc='" id "' with-rsc='" other "' score='" score "'/>"
+#define ORDER(first, then) "<rsc_order id='" first "-first' first='" first "' then='" then "'/>"
+#define ONLINE "in_ccm='true' crmd='online' join='member' expected='member'"
+
+enum { CONTRADICTION, CAPACITY, LOAD, LOOP, GUEST, SHAPES, PLANS_MAX = 16 };
+
+static const struct {
+    const char *resources;
+    const char *constraints;
+} shapes[SHAPES] = {
+    [CONTRADICTION] = {PRIMITIVE("db", CPU("db", "3")) PRIMITIVE("web", ""),
+                       WITH("web", "db", "INFINITY") WITH("db", "web", "INFINITY")},
+    [CAPACITY] = {PRIMITIVE("db", CPU("db", "2"))
+                      PRIMITIVE("web", CPU("web", "1") META("web", "resource-stickiness", "50")),
+                  WITH("web", "db", "100")},
+    [LOAD] = {PRIMITIVE("other", "") PRIMITIVE("web", "") PRIMITIVE("db", ""), ORDER("db", "web")},
+    [LOOP] = {PRIMITIVE("db", "") PRIMITIVE("web", ""), ORDER("db", "web") ORDER("web", "db")},
+    [GUEST] = {PRIMITIVE("db", "") PRIMITIVE("web", META("web", "remote-node", "guest")),
+               ORDER("db", "web")},
+};
+
+static struct mu_snapshot *
+cluster_make(int shape)
 {
     const char *xml = mu_text_make(
         &arena,
-        "<cib have-quorum=\"1\"><configuration><crm_config>"
-        "<cluster_property_set id=\"o\"><nvpair id=\"o-f\" name=\"stonith-enabled\" "
-        "value=\"false\"/><nvpair id=\"o-p\" name=\"placement-strategy\" "
-        "value=\"minimal\"/></cluster_property_set></crm_config><nodes>"
-        "<node id=\"1\" uname=\"n1\"/></nodes><resources>"
-        "<primitive id=\"database\" class=\"ocf\" provider=\"pacemaker\" type=\"Dummy\">"
-        "<utilization id=\"u\"><nvpair id=\"u-m\" name=\"memory\" value=\"%s\"/>"
-        "</utilization></primitive>"
-        "<primitive id=\"web\" class=\"ocf\" provider=\"pacemaker\" type=\"Dummy\"/>"
-        "</resources><constraints>"
-        "<rsc_colocation id=\"a\" rsc=\"web\" with-rsc=\"database\" score=\"INFINITY\"/>"
-        "<rsc_colocation id=\"b\" rsc=\"database\" with-rsc=\"web\" score=\"INFINITY\"/>"
-        "</constraints></configuration><status>"
-        "<node_state id=\"1\" uname=\"n1\" in_ccm=\"true\" crmd=\"online\" "
-        "join=\"member\" expected=\"member\"/></status></cib>",
-        memory);
+        "<cib have-quorum='1'><configuration><crm_config>%s%s</crm_config><nodes>"
+        "<node id='1' uname='n1'>%s</node><node id='2' uname='n2'>%s</node></nodes>"
+        "<resources>%s</resources><constraints>%s</constraints></configuration><status>"
+        "<node_state id='1' uname='n1' " ONLINE "/><node_state id='2' uname='n2' " ONLINE "/>"
+        "</status></cib>",
+        PAIR("cluster_property_set", "", "stonith-enabled", "false"),
+        PAIR("cluster_property_set", "", "placement-strategy", "utilization"), CPU("n1", "2"),
+        CPU("n2", "2"), shapes[shape].resources, shapes[shape].constraints);
     struct mu_snapshot *snapshot;
     struct mu_errbuf err = {0};
     int r =
@@ -48,46 +67,64 @@ cluster(const char *memory)
     return snapshot;
 }
 
-START_TEST(circle_is_left)
+static struct mu_snapshot *
+settle(struct mu_snapshot *snapshot, bool is_interrupted)
 {
-    const struct mu_snapshot *snapshot = cluster("2");
-    const struct mu_plan *plan = mu_sched_plan(&arena, snapshot, 0);
+    const struct mu_plan *plan;
 
-    ck_assert_ptr_nonnull(
-        strstr(mu_oscillation_predict(&arena, snapshot, plan), "\"web\" contradict"));
-    /* To start the web disturbs nobody. */
-    ck_assert_uint_eq(mu_sched_plan(&arena, snapshot, MU_SCHED_IDLE)->actions_count,
-                      plan->actions_count);
-
-    snapshot = mu_inject_plan(&arena, snapshot, plan);
-    plan = mu_annotate_plan(&arena, snapshot, 0);
-    ck_assert_uint_gt(plan->actions_count, 0);
-    ck_assert_ptr_null(plan->oscillating);
-    plan = mu_annotate_plan(&arena, snapshot, MU_SCHED_IDLE);
-    ck_assert_str_eq(plan->oscillating, "web");
-    ck_assert_uint_eq(plan->actions_count, 0);
-    ck_assert_uint_eq(plan->after_count, 2);
-    for (uint32_t i = 0; i < plan->after_count; i++) {
-        bool is_web = strcmp(plan->after[i].resource, "web") == 0;
-
-        ck_assert_int_eq(plan->after[i].role, is_web ? MU_ROLE_STARTED : MU_ROLE_STOPPED);
-        ck_assert(!is_web || strcmp(plan->after[i].reason, MU_PLAN_LEFT_REASON) == 0);
+    for (int i = 0; !mu_plan_is_empty(plan = mu_sched_plan(&arena, snapshot, 0)); i++) {
+        ck_assert_int_lt(i, PLANS_MAX);
+        snapshot = mu_inject_plan(&arena, snapshot,
+                                  is_interrupted ? mu_inject_find_step(&arena, plan) : plan);
     }
+    return snapshot;
+}
+
+static uint32_t
+node_find(const struct mu_snapshot *snapshot, const char *id)
+{
+    const struct mu_plan *plan = mu_annotate_plan(&arena, snapshot, 0);
+    const struct mu_plan_placement *place =
+        MU_FIND(one, plan->after, plan->after_count, mu_text_equal(one->resource, id));
+
+    ck_assert(place && place->is_managed);
+    return place->node;
+}
+
+START_TEST(every_shape_settles_with_its_service)
+{
+    const struct mu_snapshot *snapshot = settle(cluster_make(_i / 2), _i % 2);
+    const uint32_t db = node_find(snapshot, "db");
+
+    ck_assert_uint_ne(node_find(snapshot, "web"), MU_PLAN_NONE);
+    ck_assert(_i / 2 == CONTRADICTION
+                  ? db == MU_PLAN_NONE
+                  : db != MU_PLAN_NONE && !snapshot->status->nodes[db].is_remote);
 }
 END_TEST
 
-START_TEST(work_is_done)
+START_TEST(a_restraint_is_predicted_and_reported)
 {
-    const struct mu_snapshot *snapshot = cluster("0");
-    const struct mu_plan *plan = mu_sched_plan(&arena, snapshot, 0);
-    struct mu_snapshot *after;
+    struct mu_snapshot *snapshot = cluster_make(_i);
+    const char *predicted =
+        mu_oscillation_predict(&arena, snapshot, mu_sched_plan(&arena, snapshot, 0));
+    const struct mu_plan *plan = mu_annotate_plan(&arena, settle(snapshot, false), 0);
 
-    ck_assert_ptr_null(mu_oscillation_predict(&arena, snapshot, plan));
-    after = mu_inject_plan(&arena, snapshot, plan);
-    after->is_quorate = false;
-    plan = mu_sched_plan(&arena, after, MU_SCHED_IDLE);
-    ck_assert_uint_gt(plan->actions_count, 0); /* Both are stopped, permanently. */
-    ck_assert_ptr_null(plan->oscillating);
+    ck_assert_pstr_eq(predicted, plan->oscillation);
+    ck_assert_int_eq(MU_ANY(one, plan->warnings, plan->warnings_count, *one == plan->oscillation),
+                     _i <= CAPACITY);
+}
+END_TEST
+
+START_TEST(a_restraint_prevents_no_evacuation)
+{
+    struct mu_snapshot *snapshot = settle(cluster_make(_i), false);
+    const uint32_t node = node_find(snapshot, "web");
+
+    ck_assert_uint_ne(
+        node_find(settle(mu_inject_node_standby(&arena, snapshot, node), false), "web"), node);
+    snapshot->is_quorate = false;
+    ck_assert_uint_eq(node_find(snapshot, "web"), MU_PLAN_NONE);
 }
 END_TEST
 
@@ -112,8 +149,9 @@ main(void)
     int failed;
 
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, circle_is_left);
-    tcase_add_test(tcase, work_is_done);
+    tcase_add_loop_test(tcase, every_shape_settles_with_its_service, 0, 2 * SHAPES);
+    tcase_add_loop_test(tcase, a_restraint_is_predicted_and_reported, 0, SHAPES);
+    tcase_add_loop_test(tcase, a_restraint_prevents_no_evacuation, 0, SHAPES);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

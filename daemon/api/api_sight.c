@@ -138,8 +138,7 @@ mu_api_sight_look(struct mu_api *api)
         int64_t begun_ms = api->host.wall_ms(api->host.context);
         int64_t ms;
 
-        sight->plan = mu_annotate_plan(&api->arena, sight->snapshot,
-                                       sight->is_idle ? MU_SCHED_IDLE : 0);
+        sight->plan = mu_annotate_plan(&api->arena, sight->snapshot, 0);
         ms = api->host.wall_ms(api->host.context) - begun_ms;
         mu_api_worker_run_in_daemon(api, &(struct mu_api_task){
                                      .function = plan_count, .data = &ms, .data_size = sizeof(ms)});

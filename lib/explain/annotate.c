@@ -37,7 +37,7 @@ instances_make(struct mu_sched *sched, struct mu_plan *plan)
             .retry_ms = resource->retry_ms,
             .is_failed = resource->is_failed,
             .is_blocked = resource->is_blocked || resource->traits->is_start_blocked,
-            .is_managed = resource->is_managed,
+            .is_managed = resource->is_managed || resource->is_frozen,
             .is_removed = resource->is_removed,
             .is_disabled = resource->is_target_stopped,
             .is_in_maintenance = resource->is_in_maintenance,

@@ -365,6 +365,9 @@ mu_why_kept(const struct mu_why *why, uint32_t instance)
     const struct mu_plan_instance *about = &why->plan->instances[instance];
     const struct mu_config_options *options = &why->snapshot->config->options;
 
+    if (about->choice == MU_CHOICE_LEFT) {
+        return MU_PLAN_LEFT_REASON;
+    }
     if (lacks_fence_device(why, about)) {
         return NO_DEVICE;
     }

@@ -60,6 +60,7 @@ mu_why_kind(enum mu_reason_kind kind)
         [MU_REASON_MULTIPLE_ACTIVE] = "multiple-active",
         [MU_REASON_MEMBERS_ONLY] = "members-only",
         [MU_REASON_CONTAINER] = "container",
+        [MU_REASON_PREREQUISITE] = "prerequisite",
         [MU_REASON_RECONNECT] = "reconnect",
         [MU_REASON_LEAVING] = "leaving",
         [MU_REASON_AVOIDED] = "avoided",
@@ -731,6 +732,7 @@ state_text(const struct mu_why *why, const struct mu_plan_reason *reason)
             "stop_only",
         [MU_REASON_MEMBERS_ONLY] =
             "connections, fence devices and guests' containers cannot run on a remote node",
+        [MU_REASON_PREREQUISITE] = "that node is ordered to start after it",
         [MU_REASON_RECONNECT] = "the last attempt to connect failed, and the next one is not due",
         [MU_REASON_LEAVING] = "its remote node is shutting down",
         [MU_REASON_AVOIDED] = "this node has just lost or failed to open the connection",
@@ -841,6 +843,7 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_MULTIPLE_ACTIVE:
     case MU_REASON_MEMBERS_ONLY:
     case MU_REASON_CONTAINER:
+    case MU_REASON_PREREQUISITE:
     case MU_REASON_RECONNECT:
     case MU_REASON_LEAVING:
     case MU_REASON_AVOIDED:
@@ -966,6 +969,7 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_MULTIPLE_ACTIVE:
     case MU_REASON_MEMBERS_ONLY:
     case MU_REASON_CONTAINER:
+    case MU_REASON_PREREQUISITE:
     case MU_REASON_RECONNECT:
     case MU_REASON_LEAVING:
     case MU_REASON_AVOIDED:

@@ -368,10 +368,7 @@ is_plan_due(const struct mu_core *core)
 static const struct mu_plan *
 plan_compute(struct mu_core *core, const struct mu_snapshot *snapshot)
 {
-    bool is_idle = core->coordination.plan_version == core->state.version &&
-                   mu_runner_is_finished(&core->state);
-    const struct mu_plan *plan =
-        mu_sched_plan(&core->coordination.plan_arena, snapshot, is_idle ? MU_SCHED_IDLE : 0);
+    const struct mu_plan *plan = mu_sched_plan(&core->coordination.plan_arena, snapshot, 0);
 
     if (plan->suspension && !core->coordination.is_suspended) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_PLAN, "%s", plan->warnings[0]);
@@ -380,13 +377,8 @@ plan_compute(struct mu_core *core, const struct mu_snapshot *snapshot)
     }
     core->coordination.is_suspended = plan->suspension != NULL;
     core->coordination.suspended_version = core->state.version;
-    if (plan->oscillating) {
-        mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_PLAN,
-                      "resource \"%s\" has conflicting constraints that would "
-                      "restart it endlessly; no action is taken on the "
-                      "resource until the configuration or cluster state "
-                      "changes",
-                      plan->oscillating);
+    if (plan->oscillation) {
+        mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_PLAN, "%s", plan->oscillation);
     }
     return plan;
 }

@@ -232,8 +232,7 @@ run_until_idle(struct simulation *simulation, struct mu_update_forecast_step *st
     for (unsigned round = 0;; round++) {
         const struct mu_update_replicas now = {
             scratch, simulation->snapshot,
-            mu_sched_plan(scratch, simulation->snapshot,
-                          MU_SCHED_AHEAD | (round > 0 ? MU_SCHED_IDLE : 0))};
+            mu_sched_plan(scratch, simulation->snapshot, MU_SCHED_AHEAD)};
 
         simulation->plan = now.plan;
         if (mu_plan_is_empty(now.plan) || round == ROUNDS_MAX) {

@@ -21,8 +21,7 @@ context_ensure_plan(struct mu_past *past)
     if (!context->plan && context->state->config) {
         context->snapshot = mu_state_make_snapshot(context->state, context->coordinator,
                                                    context->wall_ms, past->arena);
-        context->plan =
-            mu_annotate_plan(past->arena, context->snapshot, context->is_idle ? MU_SCHED_IDLE : 0);
+        context->plan = mu_annotate_plan(past->arena, context->snapshot, 0);
     }
     return context;
 }

@@ -140,7 +140,7 @@ run_step(const struct builder *builder, const struct mu_plan_step *step)
             next->status->nodes[i].is_reconnect_delayed = true;
         }
     }
-    return plan_step(builder, next, MU_SCHED_AHEAD | MU_SCHED_IDLE);
+    return plan_step(builder, next, MU_SCHED_AHEAD);
 }
 
 static bool
@@ -204,7 +204,7 @@ plan_due_retry(const struct builder *builder, struct mu_plan_step *step)
     if (!MU_ANY(node, status->nodes, status->nodes_count, has_fail_count(node))) {
         return false;
     }
-    *step = plan_step(builder, step->snapshot, MU_SCHED_IDLE);
+    *step = plan_step(builder, step->snapshot, 0);
     return !mu_plan_is_empty(step->plan);
 }
 

@@ -27,6 +27,7 @@
 #include "sched/propagate.h"
 #include "sched/remote.h"
 #include "sched/remote_order.h"
+#include "sched/remote_place.h"
 #include "sched/result.h"
 #include "sched/retry.h"
 #include "sched/setup.h"
@@ -70,9 +71,9 @@ actions_make(struct mu_sched *sched)
     }
 }
 
-static struct mu_sched *
-snapshot_read(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-              unsigned flags, const struct mu_sched_annotator *annotator)
+struct mu_sched *
+mu_bare_read(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+             unsigned flags, const struct mu_sched_annotator *annotator)
 {
     struct mu_sched *sched = mu_arena_new(arena, struct mu_sched, 1);
 
@@ -117,13 +118,17 @@ snapshot_read(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     return sched;
 }
 
-static void
-resources_place(struct mu_sched *sched, const struct mu_link_limits *limits)
+void
+mu_bare_place(struct mu_sched *sched, const struct mu_link_limits *limits)
 {
+    if (sched->flags & MU_SCHED_STATE) {
+        return;
+    }
     mu_colocate_make(sched);
     mu_order_make(sched);
     mu_location_apply_tickets(sched);
     mu_location_apply(sched);
+    mu_remote_place_ban_prerequisites(sched);
     mu_check_move_apply(sched);
     mu_bundle_reserve_nodes(sched);
     mu_deferred_stop_mark_displaced(sched);
@@ -133,19 +138,6 @@ resources_place(struct mu_sched *sched, const struct mu_link_limits *limits)
     mu_change_check_all_resources(sched);
 
     mu_place_run(sched);
-}
-
-struct mu_sched *
-mu_bare_place(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-              unsigned flags, const struct mu_sched_annotator *annotator,
-              const struct mu_link_limits *limits)
-{
-    struct mu_sched *sched = snapshot_read(arena, snapshot, flags, annotator);
-
-    if (!(flags & MU_SCHED_STATE)) {
-        resources_place(sched, limits);
-    }
-    return sched;
 }
 
 const struct mu_plan *

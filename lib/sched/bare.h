@@ -12,10 +12,12 @@
 struct mu_link_limits;
 struct mu_sched;
 
-/* Reads 'snapshot' and, without MU_SCHED_STATE, places its resources once. 'limits' can be null. */
-struct mu_sched *mu_bare_place(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                               unsigned flags, const struct mu_sched_annotator *annotator,
-                               const struct mu_link_limits *limits);
+/* Returns the current state of 'snapshot'. */
+struct mu_sched *mu_bare_read(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                              unsigned flags, const struct mu_sched_annotator *annotator);
+
+/* Without MU_SCHED_STATE, places the resources once. 'limits' can be null. */
+void mu_bare_place(struct mu_sched *sched, const struct mu_link_limits *limits);
 
 /* Returns the plan that leads to the placement 'sched'. Call it at most once for each. */
 const struct mu_plan *mu_bare_plan(struct mu_sched *sched);

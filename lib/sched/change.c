@@ -184,6 +184,7 @@ recorded_op_differs(const struct past *past)
     if (change == MU_CHANGE_NONE) {
         return false;
     }
+    past->resource->is_outdated |= op->key.interval_ms == 0;
     if (op->key.interval_ms > 0) {
         if (mu_recurring_key(past->sched, op->key.name, op->key.interval_ms, &key)) {
             struct mu_sched_action *monitor =
@@ -313,6 +314,7 @@ agent_change_schedule(struct mu_sched *sched, const struct mu_old_agent *old)
                                  mu_action_of(sched, resource, MU_VERB_STOP, old->node, true),
                                  "its agent was changed");
             resource->is_start_pending = true;
+            resource->is_outdated = true;
         }
     }
     mu_recurring_delete_history(sched, resource, old->node, true);

@@ -2,106 +2,273 @@
 #include "sched/converge.h"
 
 #include "base/array.h"
+#include "base/text.h"
+#include "sched/explain.h"
+#include "sched/ties.h"
 
-const char *
-mu_converge_find_disrupted(const struct mu_plan *plan)
-{
-    for (uint32_t i = 0; i < plan->actions_count; i++) {
-        const struct mu_action *action = &plan->actions[i];
-
-        if (action->kind == MU_ACTION_RESOURCE && action->in_flight == 0 &&
-            (action->task == MU_TASK_STOP || action->task == MU_TASK_DEMOTE ||
-             action->task == MU_TASK_MIGRATE_TO)) {
-            return action->instance ? action->instance : action->op.resource;
-        }
-    }
-    return NULL;
-}
-
-enum { CIRCLE_ROUNDS = 3 }; /* Actions that remain in the last rounds never converge. */
+enum {
+    /* It outweighs usual preferences, but not a failed health check (check_move.c). */
+    STICKINESS = 1000,
+    ROUNDS_MAX = 8,  /* A cluster that converges needs fewer whole plans. */
+    TAIL_ROUNDS = 4, /* The last plans stand for a cycle that is longer than the forecast. */
+};
 
 static bool
 is_state_change(const struct mu_action *action)
 {
-    return action->kind != MU_ACTION_PSEUDO && action->task != MU_TASK_NOTIFY &&
-           action->task != MU_TASK_MONITOR && action->task != MU_TASK_CANCEL;
-}
-
-/* Marks the primitives for which 'plan' does something. */
-static void
-affected_primitives_mark(const struct mu_plan *plan, bool *is_marked)
-{
-    for (uint32_t i = 0; i < plan->actions_count; i++) {
-        if (is_state_change(&plan->actions[i]) && plan->actions[i].primitive != MU_PLAN_NONE) {
-            is_marked[plan->actions[i].primitive] = true;
-        }
-    }
+    return action->kind != MU_ACTION_PSEUDO && !action->in_flight &&
+           action->task != MU_TASK_NOTIFY && action->task != MU_TASK_MONITOR &&
+           action->task != MU_TASK_CANCEL;
 }
 
 static bool
-is_cycle(const struct mu_plan *plan, const bool *is_restless)
+is_disruption(const struct mu_action *action)
 {
-    return !MU_ANY(action, plan->actions, plan->actions_count,
-                   is_state_change(action) &&
-                       (action->primitive == MU_PLAN_NONE || !is_restless[action->primitive]));
+    return !action->in_flight && action->node != MU_PLAN_NONE &&
+           action->primitive != MU_PLAN_NONE &&
+           (action->task == MU_TASK_STOP || action->task == MU_TASK_DEMOTE ||
+            action->task == MU_TASK_MIGRATE_TO);
 }
 
-/* Keeps the current placement of every resource that 'plan' has actions for. */
-static struct mu_plan *
-placement_keep(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-               const struct mu_plan *plan)
+static bool
+is_marked(const bool *marks, uint32_t primitive)
 {
-    struct mu_plan *rest = mu_arena_new(arena, struct mu_plan, 1);
-    struct mu_plan_placement *after =
-        mu_arena_new(arena, struct mu_plan_placement, plan->before_count + plan->after_count + 1);
-    struct mu_plan_instance *instances =
-        mu_arena_new(arena, struct mu_plan_instance, plan->instances_count + 1);
-    bool *is_left = mu_arena_new(arena, bool, snapshot->config->resources_count + 1);
+    return marks && primitive != MU_PLAN_NONE && marks[primitive];
+}
 
-    *rest = *plan;
-    rest->actions_count = 0;
-    rest->after = after;
-    rest->after_count = 0;
-    rest->instances = instances;
-    affected_primitives_mark(plan, is_left);
-    for (uint32_t i = 0; i < plan->after_count; i++) {
-        if (plan->after[i].primitive == MU_PLAN_NONE || !is_left[plan->after[i].primitive]) {
-            after[rest->after_count++] = plan->after[i];
+static bool
+is_same_action(const struct mu_action *a, const struct mu_action *b)
+{
+    return a->task == b->task && a->primitive == b->primitive && a->node == b->node;
+}
+
+/* A recovery or an evacuation also stops the rest of its service, and must not wait for a forecast.
+ */
+bool
+mu_converge_is_disruptive(struct mu_arena *arena, const struct mu_config *config,
+                          const struct mu_plan *plan)
+{
+    const uint32_t *ties;
+    bool *has_cause;
+
+    if (!MU_ANY(one, plan->actions, plan->actions_count,
+                is_disruption(one) && !one->is_unavoidable)) {
+        return false;
+    }
+    ties = mu_ties_find(arena, config);
+    has_cause = mu_arena_new(arena, bool, config->resources_count + 1);
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        if (is_disruption(&plan->actions[i]) && plan->actions[i].is_unavoidable) {
+            has_cause[ties[plan->actions[i].primitive]] = true;
         }
     }
+    return MU_ANY(one, plan->actions, plan->actions_count,
+                  is_disruption(one) && !has_cause[ties[one->primitive]]);
+}
+
+/* A probe can allow further actions. */
+static bool
+is_last(const struct mu_plan *plan)
+{
+    return !MU_ANY(one, plan->actions, plan->actions_count,
+                   is_state_change(one) || (one->task == MU_TASK_MONITOR && !one->op.interval_ms));
+}
+
+static bool
+is_same_plan(const struct mu_plan *a, const struct mu_plan *b)
+{
+    return a->actions_count == b->actions_count && a->before_count == b->before_count &&
+           MU_ALL(one, a->actions, a->actions_count,
+                  is_same_action(one, &b->actions[one - a->actions])) &&
+           MU_ALL(one, a->before, a->before_count, one->node == b->before[one - a->before].node);
+}
+
+/* Returns the first plan of a cycle that ends with the last one, or 0. The first plan is no part of
+ * a cycle, because only it can have a cause outside the scheduler. */
+static unsigned
+cycle_find(const struct mu_converge_forecast *forecast)
+{
+    const struct mu_plan *last = forecast->plans[forecast->count - 1];
+
+    if (is_last(last)) {
+        return 0;
+    }
+    for (unsigned i = 1; i + 1 < forecast->count; i++) {
+        if (is_same_plan(forecast->plans[i], last)) {
+            return i + 1;
+        }
+    }
+    return !forecast->is_stepwise && forecast->count == ROUNDS_MAX ? ROUNDS_MAX - TAIL_ROUNDS : 0;
+}
+
+bool
+mu_converge_is_complete(const struct mu_converge_forecast *forecast)
+{
+    return forecast->count == MU_CONVERGE_STEPS || is_last(forecast->plans[forecast->count - 1]) ||
+           cycle_find(forecast) > 0;
+}
+
+const bool *
+mu_converge_find_restless(struct mu_arena *arena, const struct mu_config *config,
+                          const struct mu_converge_forecast *forecast)
+{
+    bool *is_restless = NULL;
+
+    for (unsigned i = cycle_find(forecast); i > 0 && i < forecast->count; i++) {
+        for (uint32_t k = 0; k < forecast->executed[i]->actions_count; k++) {
+            const struct mu_action *action = &forecast->executed[i]->actions[k];
+
+            if (is_state_change(action) && action->primitive != MU_PLAN_NONE) {
+                is_restless =
+                    is_restless ? is_restless : mu_arena_new(arena, bool, config->resources_count);
+                is_restless[action->primitive] = true;
+            }
+        }
+    }
+    return is_restless;
+}
+
+/* A promoted instance counts twice. */
+static uint32_t
+active_count(const struct mu_plan *plan, const bool *is_restless)
+{
+    uint32_t count = 0;
+
     for (uint32_t i = 0; i < plan->before_count; i++) {
-        if (plan->before[i].primitive != MU_PLAN_NONE && is_left[plan->before[i].primitive]) {
-            after[rest->after_count] = plan->before[i];
-            after[rest->after_count++].reason = MU_PLAN_LEFT_REASON;
+        const struct mu_plan_placement *place = &plan->before[i];
+
+        if (is_marked(is_restless, place->primitive) && place->node != MU_PLAN_NONE) {
+            count += place->role == MU_ROLE_PROMOTED ? 2 : 1;
         }
     }
-    for (uint32_t i = 0; i < plan->instances_count; i++) {
-        instances[i] = plan->instances[i];
-        if (instances[i].config != MU_PLAN_NONE && is_left[instances[i].config]) {
-            instances[i].node = instances[i].current;
-            instances[i].outcome = instances[i].current;
-            instances[i].role_after = instances[i].role_before;
-            instances[i].choice = MU_CHOICE_LEFT;
-        }
-    }
-    return rest;
+    return count;
 }
 
-const struct mu_plan *
-mu_converge_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                 const struct mu_plan *const plans[MU_CONVERGE_ROUNDS])
+static bool
+has_action(const struct mu_plan *plan, const struct mu_action *action)
 {
-    const struct mu_plan *plan = plans[0];
-    bool *is_restless = mu_arena_new(arena, bool, snapshot->config->resources_count + 1);
-    struct mu_plan *frozen;
+    return MU_ANY(one, plan->actions, plan->actions_count, is_same_action(one, action));
+}
 
-    for (unsigned i = MU_CONVERGE_ROUNDS - CIRCLE_ROUNDS; i < MU_CONVERGE_ROUNDS && plans[i]; i++) {
-        affected_primitives_mark(plans[i], is_restless);
+bool
+mu_converge_is_futile(const struct mu_converge_forecast *forecast, const bool *is_restless)
+{
+    const struct mu_plan *plan = forecast->plans[0];
+    const unsigned first = cycle_find(forecast);
+    const struct mu_plan *const *cycle = &forecast->plans[first];
+    const uint32_t active = active_count(plan, is_restless);
+
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        const struct mu_action *action = &plan->actions[i];
+
+        if (is_marked(is_restless, action->primitive) &&
+            (is_disruption(action) || action->task == MU_TASK_RELOAD_AGENT) &&
+            (action->is_unavoidable ||
+             !MU_ANY(later, cycle, forecast->count - first, has_action(*later, action)))) {
+            return false;
+        }
     }
-    if (!is_cycle(plan, is_restless)) {
-        return plan;
+    return MU_ALL(later, cycle, forecast->count - first,
+                  active_count(*later, is_restless) <= active);
+}
+
+/* A start can choose another node, because the loads differ. */
+static bool
+is_work_missing(const struct mu_plan *plan, const struct mu_action *action, const bool *is_frozen)
+{
+    return is_state_change(action) && !is_marked(is_frozen, action->primitive) &&
+           !MU_ANY(one, plan->actions, plan->actions_count,
+                   one->task == action->task && one->primitive == action->primitive &&
+                       (one->node == action->node || one->task == MU_TASK_START));
+}
+
+bool
+mu_converge_keeps_other_work(const struct mu_plan *plan, const struct mu_plan *frozen,
+                             const bool *is_restless)
+{
+    return !MU_ANY(one, plan->actions, plan->actions_count,
+                   is_work_missing(frozen, one, is_restless));
+}
+
+bool
+mu_converge_extend_freeze(const struct mu_plan *plan, const struct mu_plan *frozen, bool *is_frozen)
+{
+    bool has_grown = false;
+
+    for (uint32_t i = 0; i < frozen->actions_count; i++) {
+        const struct mu_action *action = &frozen->actions[i];
+
+        if (action->primitive != MU_PLAN_NONE && is_work_missing(plan, action, is_frozen)) {
+            is_frozen[action->primitive] = has_grown = true;
+        }
     }
-    frozen = placement_keep(arena, snapshot, plan);
-    frozen->oscillating = mu_converge_find_disrupted(plan);
-    return frozen;
+    return has_grown;
+}
+
+const bool *
+mu_converge_mark_services(struct mu_arena *arena, const struct mu_config *config,
+                          const bool *is_restless)
+{
+    const uint32_t *ties = mu_ties_find(arena, config);
+    bool *marks = mu_arena_new(arena, bool, config->resources_count);
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        marks[ties[i]] |= is_restless[i];
+    }
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        marks[i] = marks[ties[i]];
+    }
+    return marks;
+}
+
+void
+mu_converge_restrain(struct mu_sched *sched, const struct mu_restraints *restraints)
+{
+    const bool *is_reported = restraints->is_frozen ? restraints->is_frozen : restraints->is_sticky;
+    const char *id = NULL;
+
+    for (size_t i = 0; is_reported && i < sched->resources.count; i++) {
+        struct mu_sched_resource *resource = sched->resources.items[i];
+
+        if (is_marked(restraints->is_sticky, resource->config) &&
+            resource->stickiness < STICKINESS) {
+            resource->stickiness = STICKINESS;
+        }
+        if (is_marked(restraints->is_frozen, resource->config) && resource->is_managed) {
+            resource->is_frozen = true;
+            resource->is_managed = false;
+        }
+        if (!id && is_marked(is_reported, resource->config)) {
+            id = sched->config->resources[resource->config].id;
+        }
+    }
+    if (!id) {
+        return;
+    }
+    sched->oscillation =
+        restraints->is_frozen
+            ? mu_text_make(sched->arena,
+                           "the constraints of resource \"%s\" contradict each other: it would be "
+                           "restarted endlessly, so it is left as it is; correct its constraints",
+                           id)
+            : mu_text_make(sched->arena,
+                           "resource \"%s\" has no stable placement: it would be restarted "
+                           "endlessly, so it gets a stickiness of %d; set resource-stickiness, or "
+                           "correct its constraints",
+                           id, STICKINESS);
+    mu_explain_warn(sched, sched->oscillation);
+}
+
+/* In a loop, each start would restart what has just been started. Stops still propagate. */
+void
+mu_converge_relax_orderings(struct mu_sched *sched, const struct mu_restraints *restraints)
+{
+    for (size_t i = 0; restraints->is_looped && i < sched->orderings.count; i++) {
+        struct mu_ordering *ordering = &sched->orderings.items[i];
+
+        if (ordering->id && ordering->then_resource &&
+            is_marked(restraints->is_looped, ordering->then_resource->config)) {
+            ordering->flags &= ~(uint32_t)MU_ORDER_FIRST_IMPLIES_THEN;
+        }
+    }
 }

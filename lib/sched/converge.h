@@ -2,26 +2,68 @@
 #ifndef MU_SCHED_CONVERGE_H
 #define MU_SCHED_CONVERGE_H
 
-/* Detects a plan that never converges, and replaces it with an empty one. A rule of replan.h.
+/* Keeps plans from undoing each other. A rule of replan.h.
  *
- * Contradictory constraints can make each plan undo the previous one, so that a resource
- * is started and stopped endlessly. The rule detects this in a forecast of the next plans; it
- * uses no record of earlier ones.
+ * A placement depends on where the resources run, so some configurations have no stable one. The
+ * rule finds the restless resources in a forecast of the next plans, and restrains them: first with
+ * stickiness, and, if the forecast with that rule still has a cycle, by leaving them as they are.
+ * It uses no record of earlier plans, so unrelated events and a new coordinator change nothing.
  *
- * Invariant: a plan is kept if it disturbs no resource, or if it has work for any resource
- * that does converge. */
+ * Invariant: no restraint prevents a recovery, an action that the user has asked for, or the work
+ * for another resource. */
 
 #include "sched/plan.h"
 
-enum { MU_CONVERGE_ROUNDS = 8 }; /* A cluster that converges needs fewer plans. */
+enum { MU_CONVERGE_STEPS = 64 };
 
-/* Returns an instance that 'plan' stops, demotes or migrates. If null, it needs no forecast. */
-const char *mu_converge_find_disrupted(const struct mu_plan *plan);
+struct mu_sched;
 
-/* 'plans' are the bare plan for 'snapshot' and its successors, which are null after an empty one.
- * Returns the first if they converge, and otherwise a plan on 'arena' that has no actions and has
- * 'oscillating' set. */
-const struct mu_plan *mu_converge_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                                       const struct mu_plan *const plans[MU_CONVERGE_ROUNDS]);
+/* Each has an entry per configured resource, or is null. */
+struct mu_restraints {
+    const bool *is_sticky;
+    const bool *is_looped; /* A loop of orderings does not restart it. */
+    const bool *is_frozen;
+};
+
+/* A plan and its successors. */
+struct mu_converge_forecast {
+    const struct mu_plan *plans[MU_CONVERGE_STEPS];
+    const struct mu_plan *executed[MU_CONVERGE_STEPS]; /* The part of each plan that runs. */
+    unsigned count;
+    bool is_stepwise; /* An event interrupts each plan after its first step. */
+};
+
+/* Returns whether 'plan' disrupts a healthy service. Otherwise it needs no forecast. */
+bool mu_converge_is_disruptive(struct mu_arena *arena, const struct mu_config *config,
+                               const struct mu_plan *plan);
+
+/* Returns whether the last plan is empty or repeats an earlier one, or the forecast is full. */
+bool mu_converge_is_complete(const struct mu_converge_forecast *forecast);
+
+/* Marks the resources on which a complete forecast never ceases to act. Returns null for none. */
+const bool *mu_converge_find_restless(struct mu_arena *arena, const struct mu_config *config,
+                                      const struct mu_converge_forecast *forecast);
+
+/* Returns whether the first plan gains nothing for the restless resources: the cycle repeats its
+ * disruptions, and never has more of them active than now. */
+bool mu_converge_is_futile(const struct mu_converge_forecast *forecast, const bool *is_restless);
+
+/* Returns whether the plan 'frozen' does what 'plan' does for all other resources. */
+bool mu_converge_keeps_other_work(const struct mu_plan *plan, const struct mu_plan *frozen,
+                                  const bool *is_restless);
+
+/* Also marks the resources on which only the plan 'frozen' acts. Returns false for none. */
+bool mu_converge_extend_freeze(const struct mu_plan *plan, const struct mu_plan *frozen,
+                               bool *is_frozen);
+
+/* Marks all resources that are tied to a restless one. */
+const bool *mu_converge_mark_services(struct mu_arena *arena, const struct mu_config *config,
+                                      const bool *is_restless);
+
+/* Applies the restraints before a placement, and adds a warning. */
+void mu_converge_restrain(struct mu_sched *sched, const struct mu_restraints *restraints);
+
+/* Applies 'is_looped' after a placement. */
+void mu_converge_relax_orderings(struct mu_sched *sched, const struct mu_restraints *restraints);
 
 #endif /* MU_SCHED_CONVERGE_H */

@@ -145,6 +145,10 @@ stops_imply(struct mu_sched *sched, struct mu_sched_resource *resource,
     struct mu_sched_resource *top = mu_state_top(resource);
     struct mu_sched_action *parent_stop =
         mu_action_find(top, mu_key(MU_VERB_STOP), MU_STATE_NONE);
+    /* A guest whose container cannot be stopped still runs its resources. */
+    const uint32_t flags = sched->nodes[fence->node].is_guest && !(sched->flags & MU_SCHED_BARE)
+                               ? MU_ORDER_ORDERED | MU_ORDER_UNRUNNABLE_BLOCKS
+                               : MU_ORDER_ORDERED;
 
     for (struct mu_sched_action *action = resource->actions; action;
          action = action->next) {
@@ -157,7 +161,7 @@ stops_imply(struct mu_sched *sched, struct mu_sched_resource *resource,
         if (requires_fencing(resource, &sched->nodes[fence->node])) {
             /* In a bundle that could close a loop; the stop of its clone comes before anyway. */
             if (!mu_state_is_contents(resource)) {
-                (void)mu_order_edge(sched, fence, action, MU_ORDER_ORDERED);
+                (void)mu_order_edge(sched, fence, action, flags);
             }
             if (parent_stop && parent_stop != action) {
                 (void)mu_order_edge(sched, fence, parent_stop,

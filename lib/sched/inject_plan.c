@@ -134,6 +134,10 @@ history_find(const struct rows *rows, const struct mu_action *action)
         }
         rank = is_active(row) ? 3 : 1;
         rank += action->instance && strcmp(id, action->instance) == 0;
+        if (action->task == MU_TASK_CANCEL &&
+            MU_ANY(op, row->ops, row->ops_count, op->key.interval_ms == action->op.interval_ms)) {
+            rank += 4;
+        }
         if (action->instance && id[length] == ':' && rank > found_rank) {
             found = row;
             found_rank = rank;
@@ -600,4 +604,27 @@ mu_inject_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                const struct mu_plan *plan)
 {
     return mu_inject_plan_with_failure(arena, snapshot, plan, MU_PLAN_NONE);
+}
+
+static bool
+ends_step(const struct mu_action *action)
+{
+    return action->kind == MU_ACTION_PSEUDO
+               ? mu_plan_is_implied_fencing(action)
+               : action->task != MU_TASK_NOTIFY && action->task != MU_TASK_CANCEL;
+}
+
+const struct mu_plan *
+mu_inject_find_step(struct mu_arena *arena, const struct mu_plan *plan)
+{
+    const char **causes = mu_arena_new(arena, const char *, plan->actions_count + 1);
+
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        if (MU_ANY(first, plan->actions[i].after, plan->actions[i].after_count,
+                   ends_step(&plan->actions[*first]))) {
+            causes[i] = "it waits";
+        }
+    }
+    mu_plan_propagate(plan, causes);
+    return mu_plan_without(arena, plan, causes);
 }

@@ -25,6 +25,10 @@ struct mu_snapshot *mu_inject_plan_with_failure(struct mu_arena *arena,
                                                 const struct mu_snapshot *snapshot,
                                                 const struct mu_plan *plan, uint32_t failed);
 
+/* Returns the actions of 'plan' that can run now. Notifications and cancellations belong to the
+ * step that follows them. */
+const struct mu_plan *mu_inject_find_step(struct mu_arena *arena, const struct mu_plan *plan);
+
 /* Sets a transient attribute in the caller's copy of a node; a null 'value' removes it. */
 void mu_inject_set_attribute(struct mu_arena *arena, struct mu_status_node *node, const char *name,
                              const char *value);

@@ -617,7 +617,8 @@ primitive_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
     if (!resource->is_managed) {
         resource->next_role = resource->role;
-        mu_explain_record_node_choice(sched, resource, MU_CHOICE_KEPT, MU_STATE_NONE);
+        mu_explain_record_node_choice(
+            sched, resource, resource->is_frozen ? MU_CHOICE_LEFT : MU_CHOICE_KEPT, MU_STATE_NONE);
         (void)mu_assign_node(sched, resource,
                              mu_state_current_node(sched, resource), true,
                              stops_if_nowhere);

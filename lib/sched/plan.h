@@ -97,6 +97,7 @@ struct mu_action {
     bool is_by_place;  /* With reasons only: 'cause' is mu_why_place() of its
                           instance. */
     bool is_gated;     /* The last of 'after' is a gate; see probe_gate.h. */
+    bool is_unavoidable; /* The instance cannot stay as it is on 'node', whatever the others do. */
 };
 
 /* Why a node must be fenced. */
@@ -203,6 +204,7 @@ enum mu_reason_kind {
     MU_REASON_MULTIPLE_ACTIVE, /* It was active twice: stop_only. */
     MU_REASON_MEMBERS_ONLY,    /* Its kind cannot run on a remote node. */
     MU_REASON_CONTAINER,       /* Its "container" is the node 'other_node'. */
+    MU_REASON_PREREQUISITE,    /* The remote node itself is ordered after it. */
     MU_REASON_RECONNECT,       /* A connection waits for its next attempt. */
     MU_REASON_LEAVING,         /* The remote node of this connection is shutting down. */
     MU_REASON_AVOIDED,         /* The member has just failed to reach the remote node. */
@@ -357,10 +359,10 @@ struct mu_plan {
     bool has_changed_params; /* With reasons only: some action is needed as
                                 parameters were changed. Which ones is told
                                 better with earlier configurations. */
-    const char *oscillating; /* An instance that is left as it is, because it would
-                                be stopped and started endlessly; or null. */
+    const char *oscillation; /* The warning about restless resources (converge.h), or null. */
     const struct mu_diagnostic *suspension; /* Why nothing was planned, or null. The plan then
                                                has only the current state. */
+    bool has_loop;           /* Orderings form a loop, so one was given up. */
     bool lacks_fence_device; /* Fencing is enabled, and there is none. */
     int64_t next_change_ms; /* Wall clock of the next time at which the same
                                status gives another plan; INT64_MAX: never. */

@@ -5,6 +5,7 @@
 
 #include "base/array.h"
 #include "base/limits.h"
+#include "base/text.h"
 #include "model/exclusive_unit.h"
 #include "model/lookup.h"
 #include "model/names.h"
@@ -196,6 +197,21 @@ is_already_set_up(const struct mu_sched_resource *resource,
            !mu_action_has(known, MU_FLAG_RESCHEDULE);
 }
 
+/* A cancellation leaves the entry of a failure, which would be cancelled in every plan. */
+static bool
+is_only_failure(const struct mu_sched *sched, const struct mu_sched_resource *resource,
+                const struct monitor *monitor)
+{
+    const struct mu_status_node *node = sched->nodes[resource->assigned].status;
+
+    return !(sched->flags & MU_SCHED_BARE) && (resource->is_failed || resource->is_failure_ignored) &&
+           !MU_ANY(known, node->resources, node->resources_count,
+                   mu_text_is_instance(known->id, resource->name) &&
+                       MU_ANY(op, known->ops, known->ops_count,
+                              !op->is_failure &&
+                                  op->key.interval_ms == mu_key_interval_ms(monitor->key)));
+}
+
 /* The monitor of a role that the resource will leave is ended before. */
 static void
 wrong_role_act(struct mu_sched *sched, struct mu_sched_resource *resource,
@@ -251,7 +267,7 @@ active_act(struct mu_sched *sched, struct mu_sched_resource *resource,
 
     if (is_role_given ? monitor->role != resource->next_role
                       : resource->next_role == MU_ROLE_PROMOTED) {
-        if (is_set_up) {
+        if (is_set_up && !is_only_failure(sched, resource, monitor)) {
             wrong_role_act(sched, resource, monitor);
         }
         return;

@@ -95,7 +95,11 @@ remote_node_stop_order(struct mu_sched *sched, struct mu_sched_action *action, e
     if (reach == REACH_FAILED) {
         mu_node_state_set_unreachable(sched, action->node);
     } else if (reach == REACH_ALIVE || connection->next_role == MU_ROLE_STOPPED) {
-        mu_order_before(sched, action, connection, MU_VERB_STOP, MU_ORDER_THEN_IMPLIES_FIRST);
+        /* If a migration becomes a stop and a start, no half of it must remain. */
+        const bool is_optional = sched->nodes[action->node].is_live && action->verb != MU_VERB_STOP;
+
+        mu_order_before(sched, action, connection, MU_VERB_STOP,
+                        is_optional ? MU_ORDER_ORDERED : MU_ORDER_THEN_IMPLIES_FIRST);
     } else {
         order_after_start(sched, connection, action, 0);
     }

@@ -86,6 +86,64 @@ mu_remote_place_add_constraints(struct mu_sched *sched, struct mu_sched_resource
     }
 }
 
+/* Returns whether a constraint restarts its second resource whenever the first one starts. */
+static bool
+is_dependency(const struct mu_ordering *ordering)
+{
+    return ordering->id && ordering->first_resource && ordering->then_resource &&
+           (ordering->flags & MU_ORDER_FIRST_IMPLIES_THEN) &&
+           (ordering->flags & MU_ORDER_UNRUNNABLE_BLOCKS) &&
+           ordering->then_key == mu_key(MU_VERB_START);
+}
+
+/* 'needed_by' has, for each resource, the last node that was found to need it. */
+static void
+prerequisites_ban(struct mu_sched *sched, const struct mu_sched_node *node,
+                  const struct mu_sched_node **needed_by)
+{
+    struct mu_sched_resource *container = node->connection->container;
+
+    needed_by[mu_state_top(node->connection)->index] = node;
+    needed_by[mu_state_top(container ? container : node->connection)->index] = node;
+    for (bool has_grown = true; has_grown;) {
+        has_grown = false;
+        for (size_t i = 0; i < sched->orderings.count; i++) {
+            const struct mu_ordering *ordering = &sched->orderings.items[i];
+            struct mu_sched_resource *first =
+                is_dependency(ordering) ? mu_state_top(ordering->first_resource) : NULL;
+
+            if (!first || needed_by[first->index] == node ||
+                needed_by[mu_state_top(ordering->then_resource)->index] != node) {
+                continue;
+            }
+            needed_by[first->index] = node;
+            has_grown = true;
+            /* Moving it away would restart the node. */
+            if (!mu_state_runs_on(first, node->index)) {
+                mu_score_give(sched, first, node->index, -MU_SCORE_INFINITY,
+                              &(struct mu_plan_reason){.kind = MU_REASON_PREREQUISITE,
+                                                       .source = ordering->id});
+            }
+        }
+    }
+}
+
+void
+mu_remote_place_ban_prerequisites(struct mu_sched *sched)
+{
+    const struct mu_sched_node **needed_by;
+
+    if (!sched->has_remote || sched->orderings.count == 0 || (sched->flags & MU_SCHED_BARE)) {
+        return;
+    }
+    needed_by = mu_arena_new(sched->arena, const struct mu_sched_node *, sched->resources.count);
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        if (sched->nodes[i].connection && !sched->nodes[i].replica) {
+            prerequisites_ban(sched, &sched->nodes[i], needed_by);
+        }
+    }
+}
+
 /* A member keeps its connections unless it has a quarter more than its share. */
 static uint32_t
 connections_per_member_max(const struct mu_sched *sched)

@@ -11,13 +11,22 @@
 enum {
     LINK_TRIALS_MAX = 8,      /* Then a service that still does not fit gets no limit. */
     LINK_PLACEMENTS_MAX = 16, /* Each such service can displace another. Then none gets a limit. */
+    FREEZE_TRIALS_MAX = 8,    /* A freeze changes the loads, and so can displace other resources. */
+    /* What all stepwise forecasts may cost, in instances times nodes. */
+    STEPS_BUDGET = 2000000,
+    STEP_COST_MIN = 1000,
 };
 
 struct request {
     struct mu_arena *arena;
     unsigned flags;
     const struct mu_sched_annotator *annotator;
+    struct mu_restraints restraints;
+    bool is_precaution; /* Only interrupted plans need the restraints. */
+    int64_t *budget;
 };
+
+typedef const struct mu_plan *planner(struct request *request, const struct mu_snapshot *snapshot);
 
 /* Returns the placement for 'snapshot' with the best links. */
 static struct mu_sched *
@@ -29,9 +38,11 @@ placement_find(const struct request *request, const struct mu_snapshot *snapshot
     struct mu_sched *unlimited = NULL;
 
     for (unsigned trial = 1; trial <= LINK_PLACEMENTS_MAX; trial++) {
-        struct mu_sched *sched =
-            mu_bare_place(arena, snapshot, request->flags, request->annotator, limits);
+        struct mu_sched *sched = mu_bare_read(arena, snapshot, request->flags, request->annotator);
 
+        mu_converge_restrain(sched, &request->restraints);
+        mu_bare_place(sched, limits);
+        mu_converge_relax_orderings(sched, &request->restraints);
         if (!mu_location_link_revise(sched, limits, trial < LINK_TRIALS_MAX)) {
             return sched;
         }
@@ -40,30 +51,112 @@ placement_find(const struct request *request, const struct mu_snapshot *snapshot
     return unlimited;
 }
 
-static void
-bans_expire(struct mu_sched *sched)
+static const struct mu_plan *
+plan_make(struct request *request, const struct mu_snapshot *snapshot)
 {
-    const struct request forecast = {.arena = sched->arena};
-    const struct mu_ban_expiry expiry = mu_ban_expiry_find(sched);
+    struct mu_sched *sched = placement_find(request, snapshot);
 
-    if (expiry.trial) {
-        mu_ban_expiry_apply(sched, &expiry, placement_find(&forecast, expiry.trial));
+    if (!(request->flags & (MU_SCHED_AHEAD | MU_SCHED_BARE | MU_SCHED_STATE))) {
+        const struct request trial = {.arena = request->arena, .restraints = request->restraints};
+        const struct mu_ban_expiry expiry = mu_ban_expiry_find(sched);
+
+        if (expiry.trial) {
+            mu_ban_expiry_apply(sched, &expiry, placement_find(&trial, expiry.trial));
+        }
     }
+    return mu_bare_plan(sched);
+}
+
+struct verdict {
+    const bool *is_restless; /* Null if the plans converge. */
+    bool is_futile;
+};
+
+/* Follows 'plan' with the plans of 'next'. */
+static struct verdict
+forecast_run(const struct request *request, const struct mu_snapshot *snapshot,
+             const struct mu_plan *plan, planner *next, bool is_stepwise)
+{
+    const int64_t cost = STEP_COST_MIN + (int64_t)plan->before_count * plan->nodes_count;
+    struct mu_converge_forecast forecast = {.is_stepwise = is_stepwise};
+    struct verdict verdict = {0};
+    struct mu_arena scratch;
+
+    mu_arena_init(&scratch, SIZE_MAX);
+    for (;;) {
+        const struct mu_plan *executed = is_stepwise ? mu_inject_find_step(&scratch, plan) : plan;
+        struct request trial = {&scratch, MU_SCHED_AHEAD, .budget = request->budget};
+        struct mu_snapshot *later;
+
+        forecast.plans[forecast.count] = plan;
+        forecast.executed[forecast.count++] = executed;
+        *request->budget -= cost;
+        if (mu_converge_is_complete(&forecast) || (is_stepwise && *request->budget < 0)) {
+            break;
+        }
+        snapshot = later = mu_inject_plan(&scratch, snapshot, executed);
+        later->now_ms++; /* Only their times order the results of two nodes. */
+        plan = next(&trial, snapshot);
+    }
+    verdict.is_restless = mu_converge_find_restless(request->arena, snapshot->config, &forecast);
+    verdict.is_futile =
+        verdict.is_restless && mu_converge_is_futile(&forecast, verdict.is_restless);
+    mu_arena_done(&scratch);
+    return verdict;
 }
 
 static const struct mu_plan *
-convergence_check(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                  const struct mu_plan *plan)
+sticky_plan_make(struct request *request, const struct mu_snapshot *snapshot)
 {
-    const struct request forecast = {.arena = arena};
-    const struct mu_plan *plans[MU_CONVERGE_ROUNDS] = {plan};
-    const struct mu_snapshot *next = snapshot;
+    const struct mu_plan *plan = plan_make(request, snapshot);
+    const bool *is_restless;
 
-    for (unsigned i = 1; i < MU_CONVERGE_ROUNDS && !mu_plan_is_empty(plans[i - 1]); i++) {
-        next = mu_inject_plan(arena, next, plans[i - 1]);
-        plans[i] = mu_bare_plan(placement_find(&forecast, next));
+    if (!mu_converge_is_disruptive(request->arena, snapshot->config, plan)) {
+        return plan;
     }
-    return mu_converge_plan(arena, snapshot, plans);
+    is_restless = forecast_run(request, snapshot, plan, plan_make, false).is_restless;
+    if (!is_restless) {
+        request->is_precaution = true;
+        is_restless = forecast_run(request, snapshot, plan, plan_make, true).is_restless;
+    }
+    if (!is_restless) {
+        return plan;
+    }
+    request->restraints.is_sticky =
+        mu_converge_mark_services(request->arena, snapshot->config, is_restless);
+    request->restraints.is_looped = plan->has_loop ? request->restraints.is_sticky : NULL;
+    return plan_make(request, snapshot);
+}
+
+static const struct mu_plan *
+stable_plan_make(struct request *request, const struct mu_snapshot *snapshot)
+{
+    const struct mu_plan *plan = sticky_plan_make(request, snapshot);
+    const struct mu_plan *frozen;
+    bool *is_frozen;
+    unsigned trials = 0;
+    struct verdict verdict = {0};
+
+    if (request->restraints.is_sticky) {
+        verdict = forecast_run(request, snapshot, plan, sticky_plan_make, false);
+    }
+    if (verdict.is_restless && request->is_precaution) {
+        request->restraints = (struct mu_restraints){0};
+        return plan_make(request, snapshot);
+    }
+    if (!verdict.is_futile) {
+        return plan;
+    }
+    request->restraints.is_frozen = is_frozen = mu_arena_copy(
+        request->arena, verdict.is_restless, snapshot->config->resources_count * sizeof(bool));
+    do {
+        frozen = plan_make(request, snapshot);
+    } while (++trials < FREEZE_TRIALS_MAX && mu_converge_extend_freeze(plan, frozen, is_frozen));
+    if (mu_converge_keeps_other_work(plan, frozen, verdict.is_restless)) {
+        return frozen;
+    }
+    request->restraints.is_frozen = NULL;
+    return plan;
 }
 
 static const struct mu_plan *
@@ -85,19 +178,10 @@ const struct mu_plan *
 mu_replan_run(struct mu_arena *arena, const struct mu_snapshot *snapshot, unsigned flags,
               const struct mu_sched_annotator *annotator)
 {
-    const struct request request = {arena, flags, annotator};
-    struct mu_sched *sched = placement_find(&request, snapshot);
-    const struct mu_plan *plan;
+    int64_t budget = STEPS_BUDGET;
+    struct request request = {arena, flags, annotator, .budget = &budget};
 
-    if (flags & (MU_SCHED_BARE | MU_SCHED_STATE)) {
-        return mu_bare_plan(sched);
-    }
-    if (!(flags & MU_SCHED_AHEAD)) {
-        bans_expire(sched);
-    }
-    plan = mu_bare_plan(sched);
-    if ((flags & MU_SCHED_IDLE) && mu_converge_find_disrupted(plan)) {
-        plan = convergence_check(arena, snapshot, plan);
-    }
-    return switchovers_apply(&request, snapshot, plan);
+    return flags & (MU_SCHED_BARE | MU_SCHED_STATE)
+               ? plan_make(&request, snapshot)
+               : switchovers_apply(&request, snapshot, stable_plan_make(&request, snapshot));
 }

@@ -67,7 +67,7 @@ placements_list(struct mu_sched *sched, uint32_t *ret_count)
                 .role = role_shown(resource),
                 .is_failed = resource->is_failed,
                 .is_blocked = resource->is_blocked || resource->traits->is_start_blocked,
-                .is_managed = resource->is_managed,
+                .is_managed = resource->is_managed || resource->is_frozen,
                 .is_removed = resource->is_removed,
                 .is_disabled = resource->is_target_stopped,
                 .is_failure_ignored = resource->is_failure_ignored,
@@ -356,6 +356,7 @@ loop_warn(struct mu_sched *sched, const struct mu_loop_rest *rest,
     uint32_t count = 0;
     const char *through = "";
 
+    sched->has_loop = true;
     for (uint32_t i = begin; i < end && count < CONSTRAINTS_NAMED_MAX; i++) {
         uint32_t next = i + 1 < end ? i + 1 : begin;
         struct link link = {.first = rest->actions[rest->walk[next]],
@@ -570,6 +571,20 @@ after_fill(struct mu_sched *sched, const struct mu_sched_action *action,
     out->after_count += out->sparing_count;
 }
 
+static bool
+is_unavoidable(const struct mu_sched *sched, const struct mu_sched_resource *resource,
+               uint32_t index)
+{
+    const struct mu_sched_node *node = &sched->nodes[index];
+
+    /* An anonymous instance can return under another number, a failure can outlast the restart
+     * of a container, and the placement itself can disconnect a remote node. */
+    return (resource->is_failed && !resource->container) || resource->is_outdated ||
+           resource->is_target_stopped || (resource->is_unwelcome && resource->is_unique) ||
+           node->is_unclean || node->is_standby ||
+           (node->is_remote ? node->was_shutting_down : node->is_shutting_down);
+}
+
 static void
 action_fill(struct mu_sched *sched, const struct mu_sched_action *action,
             struct mu_action *out)
@@ -602,6 +617,8 @@ action_fill(struct mu_sched *sched, const struct mu_sched_action *action,
         out->instance =
             strcmp(resource->id, resource->name) == 0 ? NULL : resource->id;
         out->primitive = resource->config;
+        out->is_unavoidable =
+            action->node != MU_STATE_NONE && is_unavoidable(sched, resource, action->node);
         out->agent.class_name = resource->class_name;
         out->agent.provider = resource->provider;
         out->agent.type = resource->type;
@@ -827,6 +844,8 @@ mu_result_make(struct mu_sched *sched)
         plan->next_change_ms - sched->now_ms > sched->snapshot->recheck_ms) {
         plan->next_change_ms = sched->now_ms + sched->snapshot->recheck_ms;
     }
+    plan->has_loop = sched->has_loop;
+    plan->oscillation = sched->oscillation;
     plan->warnings = sched->warnings.items;
     plan->warnings_count = (uint32_t)sched->warnings.count;
     plan->known_warnings_count = sched->known_warnings_count;

@@ -21,9 +21,6 @@ enum {
     MU_SCHED_BANS = 1 << 1,   /* Fill plan->bans. */
     /* Report the current state only ('before' and 'nodes_before'); place nothing. */
     MU_SCHED_STATE = 1 << 2,
-    /* The previous plan has finished and nothing has happened since. If this plan only
-     * undoes that one, it is part of an endless cycle; see converge.h. */
-    MU_SCHED_IDLE = 1 << 3,
     /* The caller asks for all that is to come, not for what can run now: keep the
      * monitors whose start-delay has not elapsed. Such a forecast does not count on a
      * retry after failures (retry.h). */

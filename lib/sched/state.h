@@ -384,6 +384,8 @@ struct mu_sched_resource {
     bool is_stop_unexpected;
     bool is_restarting;
     bool is_reload;
+    bool is_outdated; /* It runs with a former definition. */
+    bool is_frozen;   /* It is unmanaged only for this plan; see converge.h. */
     bool has_exclusive_discovery;
     bool is_fence_device;
     bool is_demote_on_fail; /* Failure is to be answered by a demote. */
@@ -554,6 +556,7 @@ struct mu_sched {
     bool has_fence_device;
     bool has_unfencing;
     bool has_removed;
+    bool has_loop; /* See struct mu_plan. */
     bool has_remote; /* There are remote nodes. */
     bool is_maintenance;
     bool is_fencing_enabled;
@@ -600,6 +603,7 @@ struct mu_sched {
     MU_VEC(struct mu_old_agent) old_agents;
     MU_VEC(struct mu_sched_changed) changed; /* With reasons only. */
     MU_VEC(const char *) warnings;
+    const char *oscillation;       /* See struct mu_plan. */
     uint32_t known_warnings_count; /* See struct mu_plan. */
     MU_VEC(struct mu_plan_score) scores;
     MU_VEC(struct mu_plan_reason) reasons;

@@ -33,17 +33,11 @@ enum {
     PAIR_NODES_MIN = 3, /* Of two nodes nothing is left. */
 };
 
-static unsigned
-round_flags(bool is_first)
-{
-    return MU_SCHED_AHEAD | (is_first ? 0 : MU_SCHED_IDLE);
-}
-
 static void
 at_rest(struct mu_arena *arena, struct mu_audit *audit)
 {
     for (unsigned round = 0;; round++) {
-        audit->plan = mu_sched_plan(arena, audit->snapshot, round_flags(round == 0));
+        audit->plan = mu_sched_plan(arena, audit->snapshot, MU_SCHED_AHEAD);
         if (round == 0) {
             audit->first_plan = audit->plan;
         }
@@ -752,19 +746,17 @@ static void
 trial_settle(struct trial *trial)
 {
     unsigned retries = 0;
-    bool is_new = true; /* Something has happened since the last plan. */
 
     for (unsigned round = 1;; round++) {
-        trial->plan = mu_annotate_plan(trial->arena, trial->snapshot, round_flags(is_new));
+        trial->plan = mu_annotate_plan(trial->arena, trial->snapshot, MU_SCHED_AHEAD);
         if (round == 1 && trial->outcome->event.kind == MU_AUDIT_NODE) {
             trial->outcome->shifts =
                 mu_rebalance_list_moves(trial->arena, trial->snapshot, trial->plan);
         }
         blocked_find(trial);
         trial_tally(trial);
-        is_new = trial->unfenceable == MU_PLAN_NONE && retries < RETRIES_MAX &&
-                 failed_drills_inject(trial);
-        if (is_new) {
+        if (trial->unfenceable == MU_PLAN_NONE && retries < RETRIES_MAX &&
+            failed_drills_inject(trial)) {
             retries++;
             continue;
         }

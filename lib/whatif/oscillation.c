@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "whatif/oscillation.h"
 
-#include "base/text.h"
 #include "sched/inject_plan.h"
 #include "sched/sched.h"
 
@@ -9,17 +8,13 @@ const char *
 mu_oscillation_predict(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                        const struct mu_plan *plan)
 {
-    /* The first plan might only lead into the cycle. */
-    for (unsigned round = 0; round < 2 && !mu_plan_is_empty(plan); round++) {
-        snapshot = mu_inject_plan(arena, snapshot, plan);
-        plan = mu_sched_plan(arena, snapshot, MU_SCHED_IDLE | MU_SCHED_AHEAD);
-        if (plan->oscillating) {
-            return mu_text_make(arena,
-                                "the constraints of resource \"%s\" contradict "
-                                "each other: the resource would be restarted "
-                                "endlessly, so the cluster will not act on it",
-                                plan->oscillating);
-        }
+    if (plan->oscillation) {
+        return NULL; /* It is among the plan's warnings. */
     }
-    return NULL;
+    /* The first plan might only lead into the cycle. */
+    for (unsigned round = 0; round < 2 && !mu_plan_is_empty(plan) && !plan->oscillation; round++) {
+        snapshot = mu_inject_plan(arena, snapshot, plan);
+        plan = mu_sched_plan(arena, snapshot, MU_SCHED_AHEAD);
+    }
+    return plan->oscillation;
 }

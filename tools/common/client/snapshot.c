@@ -144,21 +144,19 @@ mu_snapshot_plan(struct mu_tool *tool, const struct mu_snapshot **ret_snapshot,
 {
     const struct mu_state *state;
     struct mu_snapshot *snapshot;
-    unsigned flags;
     int code = get(tool, ret_snapshot, &state);
 
     if (code) {
         return code;
     }
-    flags = state && state->actions_count == 0 ? MU_SCHED_IDLE : 0;
-    *ret_plan = mu_annotate_plan(&tool->arena, *ret_snapshot, flags);
+    *ret_plan = mu_annotate_plan(&tool->arena, *ret_snapshot, 0);
     if ((*ret_plan)->has_changed_params && state) {
         snapshot =
             mu_arena_copy(&tool->arena, *ret_snapshot, sizeof(*snapshot));
         snapshot->earlier = mu_earlier_list(&tool->arena, state,
                                             &snapshot->earlier_count);
         *ret_snapshot = snapshot;
-        *ret_plan = mu_annotate_plan(&tool->arena, snapshot, flags);
+        *ret_plan = mu_annotate_plan(&tool->arena, snapshot, 0);
     }
     return MU_TOOL_OK;
 }

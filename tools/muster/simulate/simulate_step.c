@@ -488,7 +488,7 @@ mu_muster_simulate_step(struct mu_simulation *simulation, const char *event,
         }
         round_do(&step, plan);
         plan = mu_annotate_plan(&simulation->tool->arena, simulation->snapshot,
-                                MU_SCHED_AHEAD | MU_SCHED_IDLE);
+                                MU_SCHED_AHEAD);
     }
     step.last = plan;
     step.matches =
