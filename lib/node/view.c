@@ -360,7 +360,6 @@ doubted_nodes_list(struct mu_core *core, struct mu_body_view *view)
                member->feature_level < MU_FEATURE_MISSED_BOOT)) {
         return;
     }
-    view->doubted_nodes = mu_arena_new(&core->scratch, uint32_t, MU_MEMBERS_COUNT_MAX);
     for (uint32_t i = 0; i < hello->nodelist_count && i < MU_MEMBERS_COUNT_MAX; i++) {
         const struct mu_state_node *node = mu_state_find_node(&core->state, hello->nodelist[i].id);
 
@@ -372,10 +371,46 @@ doubted_nodes_list(struct mu_core *core, struct mu_body_view *view)
     }
 }
 
+static bool
+is_in_view(const struct mu_body_view *view, uint32_t id)
+{
+    return MU_ANY(member, view->members, view->members_count, member->node_id == id);
+}
+
+/* Quorum can return through nodes without a daemon, so that nobody reports the memberships that a
+ * cut-off state has missed. A down node in the ring has booted since, and can have been in one. */
+static void
+silent_nodes_list(struct mu_core *core, struct mu_body_view *view)
+{
+    const struct mu_state *state = &core->state;
+
+    if (view->is_cold || !view->is_quorate || (state->is_quorate && !view->was_away) ||
+        view->members_count >= mu_state_majority(state) ||
+        !MU_ANY(node, state->nodes, state->nodes_count,
+                mu_state_is_voter(node) && node->state != MU_NODE_STATE_DOWN &&
+                    !is_in_view(view, node->id)) ||
+        MU_ANY(member, view->members, view->members_count,
+               member->feature_level < MU_FEATURE_MISSED_BOOT)) {
+        return;
+    }
+    for (uint32_t i = 0; i < core->membership.ring_nodes_count; i++) {
+        const uint32_t id = core->membership.ring_nodes[i];
+        const struct mu_state_node *node = mu_state_find_node(state, id);
+
+        if (node && node->state == MU_NODE_STATE_DOWN && !node->is_newly_down &&
+            !is_in_view(view, id) && view->doubted_nodes_count < MU_MEMBERS_COUNT_MAX &&
+            !MU_ANY(other, view->doubted_nodes, view->doubted_nodes_count, *other == id)) {
+            view->doubted_nodes[view->doubted_nodes_count++] = id;
+        }
+    }
+}
+
 static void
 view_send(struct mu_core *core, struct mu_body_view *view)
 {
+    view->doubted_nodes = mu_arena_new(&core->scratch, uint32_t, MU_MEMBERS_COUNT_MAX);
     doubted_nodes_list(core, view);
+    silent_nodes_list(core, view);
     view->was_away |= view->doubted_nodes_count > 0 || has_joiner_of_missed_epoch(core, view);
     view->source_id = core->node_id;
     view->wall_ms = mu_coordination_wall_ms(core);

@@ -253,7 +253,7 @@ down_voters_doubt(struct mu_apply *apply, const struct mu_body_view *view)
             node->incarnation = 0;
             node->was_fenced = node->is_confirmed_off = false;
             mu_apply_node_state(apply, node, MU_NODE_STATE_UNKNOWN,
-                                "it was not down in a membership that this node has missed");
+                                "it might have been in a membership that this node has missed");
         }
     }
 }
