@@ -53,6 +53,15 @@ mu_discovery_is_disabled(const struct mu_config *config, uint32_t primitive, con
 }
 
 bool
+mu_discovery_is_banned(const struct mu_config *config, uint32_t primitive, const char *node)
+{
+    return MU_ANY(one, config->locations, config->locations_count,
+                  one->score <= -MU_SCORE_INFINITY && mu_text_equal_or_null(one->node, node) &&
+                      (one->role == MU_ROLE_UNKNOWN || one->role == MU_ROLE_STARTED) &&
+                      one->sets_count == 0 && is_about(config, one, primitive));
+}
+
+bool
 mu_discovery_is_limited(const struct mu_config *config, uint32_t primitive)
 {
     return MU_ANY(location, config->locations, config->locations_count,

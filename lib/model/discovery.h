@@ -4,13 +4,16 @@
 
 /* Discovery: evaluates the resource-discovery option of location constraints without a scheduler.
  *
- * Invariant: in doubt, a node counts as probed. The replicas apply messages with the first two
+ * Invariant: in doubt, a node counts as probed. The replicas apply messages with the first three
  * functions, so a change of their results needs a feature gate. */
 
 #include "model/config.h"
 
 /* Returns whether any constraint limits the probes of the primitive. */
 bool mu_discovery_is_limited(const struct mu_config *config, uint32_t primitive);
+
+/* Returns whether a constraint without a rule keeps the primitive off 'node'. */
+bool mu_discovery_is_banned(const struct mu_config *config, uint32_t primitive, const char *node);
 
 /* Returns whether constraints keep probes and the resource off 'node', whatever rules yield. */
 bool mu_discovery_is_disabled(const struct mu_config *config, uint32_t primitive, const char *node);

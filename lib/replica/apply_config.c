@@ -513,6 +513,7 @@ proposal_commit(struct mu_apply *apply)
     struct mu_state *state = apply->state;
     struct mu_state_proposal proposal = state->proposal;
     struct mu_removed former;
+    const char **bans;
     struct mu_outcome *outcome;
     int r;
 
@@ -523,11 +524,13 @@ proposal_commit(struct mu_apply *apply)
     }
     former = mu_removed_list_primitives(apply->scratch, state->config,
                              mu_state_level(state) >= MU_FEATURE_RULES_0_3);
+    bans = mu_apply_remote_list_bans(apply);
     r = config_enforce(apply, &proposal);
     /* It was accepted when it was proposed, by the same reader. */
     if (r < 0) {
         return;
     }
+    mu_apply_remote_compare_bans(apply, bans);
     mu_apply_remote_config(apply, &former, &proposal);
     mu_apply_roles_moved(apply);
     state->revisions = mu_revision_after(state->arena, state, &proposal);

@@ -53,6 +53,12 @@ void mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms);
 
 /* Rows (apply_remote.c). */
 
+/* Returns for each node what is banned from it, if that matters because the node is lost. */
+const char **mu_apply_remote_list_bans(struct mu_apply *apply);
+
+/* Stops trusting the bans of a lost node if a new configuration has changed them. */
+void mu_apply_remote_compare_bans(struct mu_apply *apply, const char *const *former);
+
 /* Adds and removes rows to match a new configuration. 'former' has the primitives of the one
  * before. 'proposal' is not in the log of revisions yet. */
 void mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *former,

@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "base/array.h"
+#include "model/discovery.h"
 #include "model/lease.h"
 #include "model/lookup.h"
 #include "model/names.h"
@@ -420,6 +422,53 @@ returning_nodes_add(struct mu_apply *apply, const struct mu_state_proposal *prop
 
 /* Nodes that arrive together with resources can be those of an earlier cluster, and still run
  * them: startup-fencing applies. A node that is added by itself is new, as a new voter is. */
+/* Its bans no longer prove what the lost 'node' does not run; see is_ban_proof() in safety.c. */
+static void
+bans_doubt(const struct mu_state *state, struct mu_state_node *node)
+{
+    node->remote.is_unprobed |=
+        node->is_remote && node->is_unheard && mu_state_level(state) >= MU_FEATURE_REMOTE_BANS;
+}
+
+const char **
+mu_apply_remote_list_bans(struct mu_apply *apply)
+{
+    const struct mu_state *state = apply->state;
+    const struct mu_config *config = state->config;
+    const char **lists = mu_arena_new(apply->scratch, const char *, state->nodes_count + 1);
+
+    for (uint32_t i = 0; config && i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        struct mu_text_buffer list;
+
+        if (!node->is_remote || !node->is_unheard || node->remote.is_unprobed ||
+            !MU_ANY(one, config->locations, config->locations_count,
+                    mu_text_equal_or_null(one->node, node->name))) {
+            continue;
+        }
+        mu_text_buffer_init(&list, apply->scratch);
+        for (uint32_t k = 0; k < config->resources_count; k++) {
+            if (mu_discovery_is_banned(config, k, node->name)) {
+                mu_text_buffer_add(&list, "%s ", config->resources[k].id);
+            }
+        }
+        lists[i] = list.data;
+    }
+    return lists;
+}
+
+void
+mu_apply_remote_compare_bans(struct mu_apply *apply, const char *const *former)
+{
+    const char *const *current = mu_apply_remote_list_bans(apply);
+
+    for (uint32_t i = 0; i < apply->state->nodes_count; i++) {
+        if (!mu_text_equal_or_null(former[i], current[i])) {
+            bans_doubt(apply->state, &apply->state->nodes[i]);
+        }
+    }
+}
+
 void
 mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *former,
                        const struct mu_state_proposal *proposal)
@@ -582,6 +631,7 @@ mu_apply_remote_on_new_view(struct mu_apply *apply, const struct mu_body_view *v
         }
         mu_apply_remote_clear_unreliable_lease(apply, node);
         node->is_unheard |= node->state != MU_NODE_STATE_DOWN;
+        bans_doubt(state, node);
         node->remote.lost_position = state->position;
         node->remote.lease_end_ms = 0;
     }

@@ -104,6 +104,14 @@ enum {
     MU_FEATURE_PAUSE = 10,
     /* Repaired starts and occasional crashes do not add up to a crash loop. */
     MU_FEATURE_SEPARATE_CAUSES = 10,
+    /* A node leaves in order while an unmanaged service keeps its volume. */
+    MU_FEATURE_VOLUMES = 10,
+    /* A lost remote node does not delay a resource that is banned from it. */
+    MU_FEATURE_REMOTE_BANS = 10,
+    /* The head start in a split of two nodes covers a slow fence device. */
+    MU_FEATURE_SLOW_DEVICE = 10,
+    /* A wide job fails if a limit has killed a process on any of its nodes. */
+    MU_FEATURE_WIDE_LIMITS = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

@@ -322,6 +322,17 @@ is_probed_on(const struct mu_state *state, const struct mu_state_node *node,
            is_probe_required(state, subject->primitive, node);
 }
 
+/* A lost executor can only have obeyed a configuration that this state has, or has been proposed.
+ * If that is in doubt, or a ban is newer than the loss, the node counts as unprobed. */
+static bool
+is_ban_proof(const struct mu_state *state, const struct mu_state_node *node, uint32_t primitive)
+{
+    return mu_state_level(state) >= MU_FEATURE_REMOTE_BANS && state->is_complete &&
+           node->state != MU_NODE_STATE_UNKNOWN && !node->remote.is_unprobed &&
+           !(state->proposal.is_present && state->proposal.was_interrupted) &&
+           mu_discovery_is_banned(state->config, primitive, node->name);
+}
+
 /* Tells whether a remote node that is not connected might run more than its record names. */
 static bool
 is_remote_unknown(const struct mu_state *state, const struct mu_state_node *node,
@@ -333,7 +344,8 @@ is_remote_unknown(const struct mu_state *state, const struct mu_state_node *node
                         (node->state == MU_NODE_STATE_UNCLEAN || config->options.startup_fencing));
 
     return (node->is_unheard || node->remote.is_unprobed) && needs_proof && config &&
-           (primitive == MU_CONFIG_NONE || may_host(config, primitive, node));
+           (primitive == MU_CONFIG_NONE ||
+            (may_host(config, primitive, node) && !is_ban_proof(state, node, primitive)));
 }
 
 static bool
@@ -968,8 +980,7 @@ arrival_find(const struct mu_state *state, const struct mu_state_node *node, boo
     return NULL;
 }
 
-/* Returns whether the cluster stops the active 'resource' before its node leaves. Volumes have the
- * same feature level as the copy of files. */
+/* Returns whether the cluster stops the active 'resource' before its node leaves. */
 static bool
 is_stopped_at_shutdown(const struct mu_state *state, const struct mu_state_node_history *history,
                        const char *resource)
@@ -978,7 +989,7 @@ is_stopped_at_shutdown(const struct mu_state *state, const struct mu_state_node_
     const uint32_t own = mu_state_find_primitive(config, resource);
 
     return mu_safety_is_managed(state, resource) &&
-           (mu_state_level(state) < MU_FEATURE_COPY ||
+           (mu_state_level(state) < MU_FEATURE_VOLUMES ||
             !MU_ANY(row, history->rows, history->count,
                     row->slot == MU_SLOT_LAST &&
                         mu_evidence_get_activity(state, row) == MU_HOLD_YES &&
