@@ -28,6 +28,9 @@
 static const int64_t PAUSE_MS_MAX = 30000;
 static const int64_t RESULT_SLACK_MS = 5000;
 static const int64_t SPLIT_DELAY_MS = 5000;
+/* A longer head start also delays the recovery from a real failure. */
+static const int64_t SPLIT_DELAY_MS_MAX = 30000;
+static const int64_t SPLIT_MARGIN_MS = 2000;
 /* To end an agent does not take back what it has told its device. */
 static const int64_t LATE_MS = 10000;
 /* An agent that a lease has overtaken occupies its device for at most so long. */
@@ -1261,6 +1264,39 @@ is_favoured(const struct mu_state *state, const struct mu_state_node *node, stru
            mu_device_delay_ms(arena, &device, "pcmk_delay_base", node->name) > 0;
 }
 
+/* Returns how long the other node can need to power 'self' off: what the last fencing of either
+ * node has taken, or else what the device is allowed. */
+static int64_t
+head_start_ms(const struct mu_state *state, const struct mu_state_node *self, struct mu_arena *arena)
+{
+    static const char *const limits[] = {"power_timeout", "pcmk_off_timeout", "pcmk_reboot_timeout"};
+    const struct mu_state_fence fence = {.target_id = self->id, .action = "off"};
+    const struct steps steps = steps_make(state, &fence, arena);
+    int64_t ms = 0;
+
+    if (mu_state_level(state) < MU_FEATURE_SLOW_DEVICE || steps.count == 0 ||
+        steps.items[0].is_lease) {
+        return SPLIT_DELAY_MS;
+    }
+    for (uint32_t i = 0; i < state->durations_count; i++) {
+        const struct mu_state_duration *one = &state->durations[i];
+
+        if ((one->task == MU_TASK_FENCE_OFF || one->task == MU_TASK_FENCE_REBOOT) &&
+            one->newest_ms > ms) {
+            const struct mu_state_node *target = mu_state_find_node_by_name(state, one->name);
+
+            ms = target && mu_state_is_voter(target) ? one->newest_ms : ms;
+        }
+    }
+    for (size_t i = 0; i < MU_COUNT(limits) && ms == 0; i++) {
+        ms = device_param_ms(state, steps.items[0].device, limits[i], 0);
+    }
+    if (ms > SPLIT_DELAY_MS_MAX - SPLIT_MARGIN_MS) {
+        return SPLIT_DELAY_MS_MAX;
+    }
+    return ms + SPLIT_MARGIN_MS > SPLIT_DELAY_MS ? ms + SPLIT_MARGIN_MS : SPLIT_DELAY_MS;
+}
+
 /* Of two nodes that lost sight of each other, both have quorum, and both would
  * shoot at once. Both remember the same state, so both know which of them is
  * the favourite; the other one waits long enough to be shot first. An
@@ -1286,9 +1322,9 @@ split_delay_ms(const struct mu_state *state, const struct mu_state_fence *fence,
     own = node_worth(state, self, target->since_ms);
     theirs = node_worth(state, target, target->since_ms);
     if (own != theirs) {
-        return own > theirs ? 0 : SPLIT_DELAY_MS;
+        return own > theirs ? 0 : head_start_ms(state, self, arena);
     }
-    return self->id < target->id ? 0 : SPLIT_DELAY_MS;
+    return self->id < target->id ? 0 : head_start_ms(state, self, arena);
 }
 
 /* The delay is there to let one side of a split win.
