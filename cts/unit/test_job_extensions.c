@@ -220,6 +220,16 @@ START_TEST(success_of_the_command_survives_a_later_end)
 }
 END_TEST
 
+START_TEST(killed_task_outranks_an_earlier_success)
+{
+    const uint64_t id = start(job_make(MU_JOB_KIND_WIDE, 2));
+
+    finish(1, MU_JOB_EXITED, 0);
+    finish(2, MU_JOB_EXITED, MU_JOB_STATUS_KILLED);
+    ck_assert_int_eq(mu_job_outcome(world_find(id)), MU_JOB_OUTCOME_FAILED);
+}
+END_TEST
+
 /* The command might have ignored that it has lost a node. */
 START_TEST(success_after_a_loss_does_not_count)
 {
@@ -994,6 +1004,7 @@ table_tests_add(TCase *tcase)
     tcase_add_test(tcase, wide_job_gets_distinct_nodes_at_once);
     tcase_add_loop_test(tcase, cause_outranks_the_failure_of_the_command, 0, 2 * MU_COUNT(ranks));
     tcase_add_loop_test(tcase, success_of_the_command_survives_a_later_end, 0, 4);
+    tcase_add_test(tcase, killed_task_outranks_an_earlier_success);
     tcase_add_test(tcase, success_after_a_loss_does_not_count);
     tcase_add_loop_test(tcase, lost_wide_job_restarts_as_a_whole, 0, 2);
     tcase_add_loop_test(tcase, refused_wide_job_moves_until_too_few_nodes_remain, 0, 2);

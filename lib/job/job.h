@@ -211,6 +211,10 @@ enum mu_job_end_cause {
     MU_JOB_LOST,    /* Its node has died. */
 };
 
+/* The exit status that the table records for a task of a wide job that a limit has killed. Unlike
+ * the signal, which journals of release 0.4 have, it outranks the success of the command. */
+enum { MU_JOB_STATUS_KILLED = 137 };
+
 /* The end of a run; kept for a while. */
 struct mu_job_end {
     uint64_t number;

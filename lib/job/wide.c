@@ -28,7 +28,8 @@ mu_job_wide_grant_apply(const struct mu_job_work *work, uint64_t epoch)
 
 /* The end with the highest rank decides the attempt. The command fails when it loses one of its
  * nodes, usually before the cause is known, so every cause outranks its failure. Its success is
- * final, unless a cause was recorded earlier: the command might have ignored the loss of a node. */
+ * final, unless a cause was recorded earlier: the command might have ignored the loss of a node. It
+ * might also have ignored a process that a limit has killed. */
 enum rank {
     RANK_HELPER_DONE,
     RANK_SUCCESS,
@@ -77,9 +78,10 @@ mu_job_wide_run_finish(const struct mu_job_work *work, struct mu_job *job, struc
                        const struct mu_job_end *end)
 {
     enum mu_job_outcome outcome = MU_JOB_OUTCOME_CANCELLED;
+    const bool is_killed = end->how == MU_JOB_EXITED && end->rc == MU_JOB_STATUS_KILLED;
     struct mu_job_end decisive;
 
-    if (!job->decisive_end || (end_rank(job->decisive_end) != RANK_SUCCESS &&
+    if (!job->decisive_end || ((end_rank(job->decisive_end) != RANK_SUCCESS || is_killed) &&
                                end_rank(end) > end_rank(job->decisive_end))) {
         job->decisive_end = mu_arena_copy(work->arena, end, sizeof(*end));
         if (end_rank(end) >= RANK_STOPPED) {

@@ -225,6 +225,21 @@ unsupported_entries_refuse(struct mu_apply *apply, const struct mu_body_jobs *bo
     return true;
 }
 
+static void
+wide_kill_mark(const struct mu_state *state, struct mu_job_entry *end)
+{
+    const struct mu_job_run *run = mu_job_run_exit_status(end->how, end->rc) == MU_JOB_STATUS_KILLED
+                                       ? mu_job_table_find_run(&state->jobs, end->number)
+                                       : NULL;
+    const struct mu_job *job = run ? mu_job_table_find(&state->jobs, run->job) : NULL;
+
+    if (job && job->kind == MU_JOB_KIND_WIDE && run->part > 1 &&
+        mu_state_level(state) >= MU_FEATURE_WIDE_LIMITS) {
+        end->how = MU_JOB_EXITED;
+        end->rc = MU_JOB_STATUS_KILLED;
+    }
+}
+
 void
 mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
 {
@@ -249,6 +264,7 @@ mu_apply_jobs(struct mu_apply *apply, const struct mu_body_jobs *body)
             entry.node_id = reporting_node_find(apply, &entry);
             entry.has_options = is_of_old_job(state, &entry);
             entry.wall_ms = run_finish_time_ms(state, &body->entries[i]);
+            wide_kill_mark(state, &entry);
         }
         if (entry.request != 0 && mu_state_find_request(state, entry.incarnation, entry.request)) {
             mu_apply_answer(apply, entry.request, 0, "");
