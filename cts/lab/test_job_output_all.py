@@ -40,6 +40,7 @@ class AllOutput(LabTest):
                          ([str(n) for n in range(0, 5001, 2) if n != 4], ""))
         self.assertEqual(self.lab.shell("node1", f"(muster job output --all {job} | head -1) 2>&1"),
                          "0\n")
+        self.assertIn("standard error", self.lab.shell("node1", f"muster job output --all {job} 2>&1 >/run/all"))
         self.assertIn("--all", self.done("job", "output", job).stderr)
         for words in ((f"{job}.2",), (job, "--format", "json")):
             self.assertEqual(self.tool("job", "output", "--all", *words).returncode, 2)

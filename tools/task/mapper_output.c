@@ -172,6 +172,18 @@ stream_print(struct mu_mapper *mapper, const struct mu_spool_stream *stream, int
     return true;
 }
 
+/* Names what an editor can have added, and what a message cannot show. */
+static const char *
+input_hint(const char *input)
+{
+    if (strchr(input, '\r')) {
+        return "; the input has a carriage return, so convert it with dos2unix";
+    }
+    return strstr(input, "\xef\xbb\xbf")
+               ? "; the input has a byte order mark, so convert it with dos2unix"
+               : "";
+}
+
 static void
 failure_report(struct mu_mapper *mapper, const struct mu_mapper_task *task)
 {
@@ -191,12 +203,13 @@ failure_report(struct mu_mapper *mapper, const struct mu_mapper_task *task)
         return;
     }
     (void)!mu_spool_read(&mapper->inputs, &task->input, &(struct mu_spool_cursor){0}, input, &size);
-    mu_mapper_warn("task %" PRIu64 "%s%s%s failed on %s with exit status %d%s",
+    mu_mapper_warn("task %" PRIu64 "%s%s%s failed on %s with exit status %d%s%s",
                    mapper->dispatch.first + 1, size > 0 ? " (" : "", (const char *)input,
                    size == 0                 ? ""
                    : size < task->input.size ? "...)"
                                              : ")",
-                   mapper->node_names[task->node], task->status, causes[task->end]);
+                   mapper->node_names[task->node], task->status, causes[task->end],
+                   input_hint((const char *)input));
 }
 
 static void

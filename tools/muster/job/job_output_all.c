@@ -5,6 +5,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/map.h"
 #include "base/text.h"
@@ -64,6 +66,7 @@ struct reader {
     int64_t pause_ms;
     struct page page;
     struct problem problem;
+    bool has_output;
     bool has_problem;
     bool may_recompute;
     struct mu_map replaced_runs; /* Those whose tasks were asked to run again. */
@@ -314,6 +317,28 @@ failure_report(struct reader *reader, const json_t *end)
     problem_add(reader, text);
 }
 
+/* A node stores both streams of a task as one, in their order. That suits a log, but not data. */
+static void
+mixture_warn(struct reader *reader, const char *digits)
+{
+    struct stat output;
+    bool is_data;
+
+    if (reader->has_output || !*digits) {
+        return;
+    }
+    reader->has_output = true;
+    is_data = fstat(STDOUT_FILENO, &output) == 0 && S_ISREG(output.st_mode);
+    for (; !is_data && digits[0] && digits[1]; digits += 2) {
+        is_data = digits[0] == '0' && digits[1] == '0';
+    }
+    if (is_data) {
+        mu_tool_warn(
+            reader->tool,
+            "the output includes what the tasks wrote to standard error; for the data alone, redirect that in the job, or use \"muster job map\"");
+    }
+}
+
 /* Prints a chunk and advances '*offset'. Returns whether more might follow. */
 static bool
 chunk_print(struct reader *reader, const json_t *result, int64_t *offset)
@@ -345,6 +370,7 @@ chunk_print(struct reader *reader, const json_t *result, int64_t *offset)
         problem_add(reader, text);
         *offset = start;
     }
+    mixture_warn(reader, mu_field_text_or(facts, "data", ""));
     mu_job_output_write(reader->tool, mu_field_text(facts, "data"));
     *offset += size;
     return size > 0;
