@@ -20,7 +20,7 @@ from lab import DUMMY, Lab, LabTest, run_tests  # noqa: E402
 ONLY_FAILING = re.compile(
     r"top|configure (fencing_topology|commit|user)|node (fence|clearstate|delete)|fence check"
     r"|job (cancel|hold|map|release|retry)|cib use|cibstatus (load|quorum|node|op|ticket|run)"
-    r"|mirror .*|options (set|reset)|cluster (?!status|wait_for_startup).*")
+    r"|mirror .*|postgresql reload|options (set|reset)|cluster (?!status|wait_for_startup).*")
 PRINTS_MESSAGES = re.compile("metrics|cluster (?!status).*")
 
 FORMS = ("600", "10min", "2d", "1w", "1h30m", "PT10M")
@@ -78,6 +78,12 @@ class EveryCommand(LabTest):
 
     def document(self, *words):
         return json.loads(self.lab.muster("node1", *words, "--format", "json").stdout)
+
+    def test_the_status_reports_an_expiring_certificate(self):
+        self.lab.shell("node1", "mkdir -p /run/muster-web && touch -d '60 hours' /run/muster-web/certificate-expiry")
+        self.lab.wait(lambda: "expires within 3 days" in str(self.status()["problems"]), "the notice")
+        self.lab.shell("node1", "touch -d '1 year' /run/muster-web/certificate-expiry")
+        self.lab.wait(lambda: "certificate" not in str(self.status()["problems"]), "the renewal")
 
     def test_every_command_prints_json(self):
         names = [command["name"] for command in self.commands]

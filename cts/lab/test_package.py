@@ -129,6 +129,8 @@ class Package(unittest.TestCase):
         run("systemd-run --unit taken --socket-property ListenStream=127.0.0.1:7631 true")
         refused("--page 127.0.0.1:7631", "Address already in use")
         self.assertIn("/etc/own.pem", run(f"muster cluster web enable {own}"))
+        self.assertEqual(run("stat -c %Y /run/muster-web/certificate-expiry"),
+                         run('date +%s -d "$(openssl x509 -in /etc/own.pem -noout -enddate | cut -d= -f2)"'))
         unit_fails(f"--page 0.0.0.0:7630 --certificate {WEB_PEM} --key /etc/own.key", "key matches")
         run("systemctl mask --now muster-web-login.socket")
         unit_fails("--page 127.0.0.1:7630", "cannot connect to the login socket")

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/field.h"
 #include "base/panic.h"
@@ -12,6 +13,7 @@
 #include "daemon/services/loss_watch.h"
 #include "daemon/services/ring_id_file.h"
 #include "replica/remotes.h"
+#include "show/machine.h"
 #include "sys/clock.h"
 
 enum { POLL_MS = 1000, RETRY_MS = 2000 };
@@ -102,6 +104,22 @@ health_announce(struct mu_readings_keeper *keeper)
 }
 
 static void
+certificate_check(struct mu_readings_keeper *keeper)
+{
+    enum { DAY_S = 24 * 3600 };
+    const int64_t now_s = mu_clock_wall_ms() / 1000;
+    struct stat mark;
+
+    if (lstat(MU_MACHINE_CERTIFICATE_MARK, &mark) == 0 &&
+        mark.st_mtime < now_s + (int64_t)MU_MACHINE_CERTIFICATE_DAYS * DAY_S) {
+        mu_field_set(keeper->report, "certificate_days",
+                     json_integer(mark.st_mtime > now_s ? (mark.st_mtime - now_s) / DAY_S + 1 : 0));
+    } else {
+        (void)json_object_del(keeper->report, "certificate_days");
+    }
+}
+
+static void
 on_machine_poll(void *user)
 {
     struct mu_readings_keeper *keeper = user;
@@ -118,6 +136,7 @@ on_machine_poll(void *user)
                                              .has_disk_fault = keeper->disk_fault != NULL});
     }
     mu_loss_watch_poll(keeper->losses);
+    certificate_check(keeper);
     if (mu_instant_is_due(keeper->retry, now)) {
         health_announce(keeper);
     }

@@ -4,7 +4,9 @@
 #include "config.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <getopt.h>
+#include <gnutls/x509.h>
 #include <malloc.h>
 #include <signal.h>
 #include <stddef.h>
@@ -12,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -21,6 +24,7 @@
 #include "daemon/web/session.h"
 #include "daemon/web/site.h"
 #include "daemon/web/watch.h"
+#include "show/machine.h"
 #include "sys/file_io.h"
 
 enum {
@@ -185,6 +189,29 @@ readiness_notify(void)
     }
 }
 
+/* Outside its unit, the server has no such directory. */
+static void
+expiry_publish(const struct mu_web_server_options *page)
+{
+    const gnutls_datum_t pem = {(unsigned char *)page->certificate,
+                                (unsigned)strlen(page->certificate)};
+    gnutls_x509_crt_t parsed = NULL;
+
+    if (gnutls_x509_crt_init(&parsed) >= 0 &&
+        gnutls_x509_crt_import(parsed, &pem, GNUTLS_X509_FMT_PEM) >= 0) {
+        const struct timespec times[2] = {{0},
+                                          {.tv_sec = gnutls_x509_crt_get_expiration_time(parsed)}};
+        const int fd =
+            open(MU_MACHINE_CERTIFICATE_MARK, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+
+        if (fd >= 0) {
+            (void)futimens(fd, times);
+            (void)close(fd);
+        }
+    }
+    gnutls_x509_crt_deinit(parsed);
+}
+
 static int
 serve(const struct options *options, struct mu_errbuf *err)
 {
@@ -218,6 +245,9 @@ serve(const struct options *options, struct mu_errbuf *err)
         mu_errbuf_set(err, "cannot serve the web interface: the certificate or "
                            "key could not be loaded");
         return -EINVAL;
+    }
+    if (options->page && page.certificate) {
+        expiry_publish(&page);
     }
     if (options->metrics) {
         error = mu_web_server_new(&open, &server, err);

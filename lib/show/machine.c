@@ -140,6 +140,20 @@ mu_machine_report_changes(json_t *report, const int64_t times_ms[static MU_MACHI
     }
 }
 
+static struct mu_diagnostic
+certificate_diagnose(struct mu_arena *arena, const char *node, long long days)
+{
+    return (struct mu_diagnostic){
+        .code = MU_CODE_NODE,
+        .severity = MU_SEVERITY_NOTICE,
+        .object = "web console",
+        .node = node,
+        .message = days > 0 ? mu_text_make(arena, "its certificate expires within %lld days", days)
+                            : "its certificate has expired",
+        .remedies.advice =
+            "to renew a self-signed certificate, run \"muster cluster web enable\" on that node; otherwise, replace the file and restart muster-web"};
+}
+
 void
 mu_machine_add_problems(const struct mu_status_context *context, enum mu_severity severity,
                         struct mu_diagnostics *list)
@@ -155,6 +169,10 @@ mu_machine_add_problems(const struct mu_status_context *context, enum mu_severit
 
         count = changes > count ? changes : count;
         is_flapping |= mu_field_is_true(report, "flapping");
+        if (!is_warning && json_object_get(report, "certificate_days")) {
+            *mu_vec_add(list->arena, list) = certificate_diagnose(
+                list->arena, node, mu_field_number(report, "certificate_days"));
+        }
         if (is_warning && mu_field_is_true(report, "shm_full")) {
             *mu_vec_add(list->arena, list) = (struct mu_diagnostic){
                 .code = MU_CODE_NODE,

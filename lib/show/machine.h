@@ -6,12 +6,19 @@
  *
  * The peers know when they lost a node, and the node knows its own symptoms. Each node announces a
  * report with these optional fields: "return" ("id", "cause" and "text" of its last loss),
- * "changes" and "flapping" (see mu_machine_report_changes()), and "shm_full".
+ * "changes" and "flapping" (see mu_machine_report_changes()), "shm_full", and
+ * "certificate_days": the rest of the validity of the console's certificate, once that is short.
  *
  * Invariant: only a symptom from the time of a loss explains that loss. */
 
 #include "base/diagnostic.h"
 #include "show/status_context.h"
+
+/* muster-web sets the modification time of this file to the expiry of the certificate that it
+ * serves. musterd thus reads nothing that an unprivileged process has written. */
+#define MU_MACHINE_CERTIFICATE_MARK "/run/muster-web/certificate-expiry"
+
+enum { MU_MACHINE_CERTIFICATE_DAYS = 21 }; /* An ACME client renews earlier. */
 
 /* The values are stored. */
 enum mu_symptom {
