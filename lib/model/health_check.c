@@ -86,7 +86,7 @@ mu_health_check_validate_target(const char *target)
     }
     if (!is_tcp && !has_prefix(target, "http://") && !has_prefix(target, "https://")) {
         return "expected an http:// or https:// URL, tcp://HOST:PORT, or a command with an "
-               "absolute path";
+               "absolute path; the scheme must be in lowercase";
     }
     /* These would also end the URL for the code that masks its credentials. */
     if (strpbrk(target, " \t\r\n\"'<>")) {

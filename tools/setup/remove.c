@@ -358,6 +358,30 @@ node_remove(struct mu_tool *tool, struct removal *removal)
     return MU_TOOL_OK;
 }
 
+static void
+consequences_print(struct mu_tool *tool, const json_t *status, const struct removal *removal)
+{
+    const json_t *node = mu_live_node(status, removal->name);
+    bool has_database = false;
+
+    if (removal->is_online && mu_field_number(node, "tasks") > 0) {
+        mu_tool_say(tool,
+                    "node \"%s\" runs job tasks; the removal moves restartable tasks at once, and "
+                    "waits up to 10 min for the others; a job with more --nodes than remain "
+                    "cannot restart",
+                    removal->name);
+    }
+    mu_field_foreach(one, status, "resources")
+    {
+        has_database |= mu_field_text_equals(one, "agent", "ocf:muster:postgresql");
+    }
+    if (has_database) {
+        mu_tool_say(
+            tool,
+            "to remove the node from pg_hba.conf too, run \"muster protect postgresql\" afterwards");
+    }
+}
+
 static int
 removal_run(struct mu_tool *tool, char *name)
 {
@@ -379,12 +403,8 @@ removal_run(struct mu_tool *tool, char *name)
         code = removal.is_online ? removal_admit(tool, &removal.admission)
                                  : offline_node_procedure_check(tool, status, name);
     }
-    if (!code && !tool->is_dry_run && removal.is_online &&
-        mu_field_number(mu_live_node(status, name), "tasks") > 0) {
-        mu_tool_say(tool,
-                    "node \"%s\" runs job tasks; the removal moves restartable tasks at once, and "
-                    "waits up to 10 min for the others",
-                    name);
+    if (!code) {
+        consequences_print(tool, status, &removal);
     }
     if (!code && (mu_field_text_equals(mu_live_node(status, name), "kind", "remote") ||
                   mu_field_text_equals(mu_live_node(status, name), "kind", "guest"))) {

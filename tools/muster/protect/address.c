@@ -19,8 +19,11 @@ mu_protect_set_address(struct mu_protect *protect, const char *option, const cha
     if (!protect->takeover.address ||
         (rest && (mu_text_parse_int64(rest, &length) < 0 || length < 1 ||
                   length > (strchr(text, ':') ? 128 : 32)))) {
-        return mu_error_invalid_value(protect->tool, text, option,
-                                      "a unicast address, such as 192.0.2.10 or 2001:db8::10/64");
+        return mu_error_invalid_value(
+            protect->tool, text, option,
+            rest && strchr(rest, '.')
+                ? "a prefix length instead of a netmask, such as /24 for 255.255.255.0"
+                : "a unicast address, such as 192.0.2.10 or 2001:db8::10/64");
     }
     return MU_TOOL_OK;
 }
