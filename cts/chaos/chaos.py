@@ -67,6 +67,8 @@ ALL_AT_ONCE = {"blackout", "kill-all-daemons", "half-stored", "halt-all"}
 CONTESTED = {"deaf", "fence-fails", "fence-hangs", "fence-slow", "flap", "freeze-corosync",
              "freeze-daemon", "freeze-node", "isolate", "isolate-empty", "loss", "one-way",
              "split"}
+# Corosync can return while the quorum device still decides, which then denies its vote to both nodes.
+RETURNING = {"blink", "cut", "cut-coordinator", "damage", "halt", "kill-corosync"}
 MEMORY_GROWTH_KB = 48 << 10
 DESCRIPTORS_GROWTH = 40  # Each agent that runs has two.
 
@@ -198,7 +200,7 @@ class Chaos:
         if is_settled:
             if self.may_stop_all(kinds, (touched | self.workload.rebooted) & set(self.cluster.nodes)):
                 touched = set(self.cluster.nodes + self.cluster.remotes)
-            if self.options.quorum_device and touched:
+            if self.options.quorum_device and RETURNING & set(kinds):
                 touched |= self.find_outvoted(losses, touched)
             self.check_needless(before, touched | self.workload.updated)
             self.check_configuration()

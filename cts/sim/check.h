@@ -74,10 +74,13 @@ struct mu_check_cold { /* A view of a node that begins with its disk, or with
     uint32_t victim; /* Who had the newest state then; 0: nobody. */
 };
 
+enum { MU_SIM_BACKOFF_S = 2 }; /* The failure-backoff of the feature "backoff". */
+
 struct mu_check_repeat { /* How often something was done without any news. */
     uint64_t key;
     uint64_t news; /* As they were then. */
     uint32_t count;
+    int64_t last_us;
 };
 
 struct mu_check_plans { /* Numbers of plans, in one epoch. */

@@ -36,9 +36,13 @@ mu_check_repeats_op(struct mu_sim *sim, uint32_t node, const char *resource, con
     digest = mu_digest_of(key, strlen(key));
     slot = &sim->checks.repeats[digest.low % MU_CHECK_REPEATS];
     if (slot->key != digest.low || slot->news != sim->checks.news_count) {
-        *slot = (struct mu_check_repeat){digest.low, sim->checks.news_count, 0};
+        *slot = (struct mu_check_repeat){digest.low, sim->checks.news_count, 0, 0};
     }
-    if (++slot->count > most) {
+    /* With a back-off, a missing agent is probed for as long as its service is down. */
+    slot->count += !mu_sim_has(&sim->options, MU_SIM_BACKOFF) || strcmp(op_name, "monitor") != 0 ||
+                   sim->world.now_us - slot->last_us < MU_SIM_BACKOFF_S * INT64_C(1000000);
+    slot->last_us = sim->world.now_us;
+    if (slot->count > most) {
         mu_sim_fail(sim,
                     "L1: n%" PRIu32 " begins to %s %s%s%s for the %" PRIu32
                     "th time since anything happened",

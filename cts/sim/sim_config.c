@@ -462,7 +462,7 @@ write_defaults(const struct mu_sim *sim, struct mu_text_buffer *text)
         write_number(text, "migration-threshold", wishes->threshold ? wishes->threshold : 2);
     }
     if (has_backoff) {
-        write_number(text, "failure-backoff", 2);
+        write_number(text, "failure-backoff", MU_SIM_BACKOFF_S);
     }
     if (wishes->failure_timeout_s) {
         write_number(text, "failure-timeout", wishes->failure_timeout_s);

@@ -37,7 +37,7 @@ static const struct {
     [MU_SIM_STATELESS] = {"stateless", 150, 0, 0},
     [MU_SIM_BACKOFF] = {"backoff", 300, 0, 0},
     [MU_SIM_HEALTH] = {"health", 100, 0, 0},
-    [MU_SIM_MACHINES] = {"machines", 250, 0, BIT(MU_SIM_FORCE)},
+    [MU_SIM_MACHINES] = {"machines", 250, 0, 0},
     [MU_SIM_GUEST_REMOVAL] = {"guest-removal", 300, BIT(MU_SIM_REMOTE), 0},
     [MU_SIM_JOB_OPTIONS] = {"job-options", 500, BIT(MU_SIM_JOBS), 0},
     [MU_SIM_JOB_LOADS] = {"job-loads", 250, BIT(MU_SIM_JOBS), 0},

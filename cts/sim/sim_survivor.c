@@ -112,7 +112,9 @@ reset_unfenceable_member(struct mu_sim *sim)
         const struct mu_state_fence *fence = &state->fences[i];
         const uint32_t node = fence->target_id;
 
-        if (fence->ended_wall_ms == 0 && fence->rounds > 0 && mu_state_find_member(state, node)) {
+        if (fence->ended_wall_ms == 0 && fence->rounds > 0 && mu_state_find_member(state, node) &&
+            (state->members_count == 1 ||
+             mu_fence_lease_status(mu_state_find_node(state, node)).state != MU_LEASE_ARMED)) {
             mu_sim_story_tell(sim, node, "is reset by the operator");
             mu_sim_node_power_off(sim, node);
             return true;
