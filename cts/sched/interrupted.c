@@ -343,7 +343,8 @@ may_reconsider(const struct inspection *inspection)
             }
         }
     }
-    return inspection->plan->has_loop || strcmp(config->options.placement_strategy, "default") != 0;
+    return inspection->plan->is_in_loop ||
+           strcmp(config->options.placement_strategy, "default") != 0;
 }
 
 void

@@ -233,7 +233,7 @@ mu_properties_check(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         return 0;
     }
     /* Which ordering of a loop is given up depends on how they are listed. */
-    if (!look.plan->has_loop && !has_parallel_colocations(snapshot->config)) {
+    if (!look.plan->is_in_loop && !has_parallel_colocations(snapshot->config)) {
         permuted_check(&look, permuted);
     }
     snapshot = live_make(arena, snapshot);

@@ -25,6 +25,9 @@ static struct mu_arena arena;
 #define WITH(id, other, score) \
     "<rsc_colocation id='" id "-with' rsc='" id "' with-rsc='" other "' score='" score "'/>"
 #define ORDER(first, then) "<rsc_order id='" first "-first' first='" first "' then='" then "'/>"
+#define PREFERENCE \
+    "<rsc_location id='home' rsc='fs'><rule id='r' score='500'>" \
+    "<expression id='e' attribute='home' operation='defined'/></rule></rsc_location>"
 #define ONLINE "in_ccm='true' crmd='online' join='member' expected='member'"
 
 enum { CONTRADICTION, CAPACITY, LOAD, LOOP, GUEST, SHAPES, PLANS_MAX = 16 };
@@ -45,18 +48,19 @@ static const struct {
 };
 
 static struct mu_snapshot *
-cluster_make(int shape)
+cluster_make(int shape, bool has_base)
 {
     const char *xml = mu_text_make(
         &arena,
         "<cib have-quorum='1'><configuration><crm_config>%s%s</crm_config><nodes>"
         "<node id='1' uname='n1'>%s</node><node id='2' uname='n2'>%s</node></nodes>"
-        "<resources>%s</resources><constraints>%s</constraints></configuration><status>"
+        "<resources>%s%s</resources><constraints>%s%s</constraints></configuration><status>"
         "<node_state id='1' uname='n1' " ONLINE "/><node_state id='2' uname='n2' " ONLINE "/>"
         "</status></cib>",
         PAIR("cluster_property_set", "", "stonith-enabled", "false"),
         PAIR("cluster_property_set", "", "placement-strategy", "utilization"), CPU("n1", "2"),
-        CPU("n2", "2"), shapes[shape].resources, shapes[shape].constraints);
+        CPU("n2", "2"), shapes[shape].resources, has_base ? PRIMITIVE("fs", "") : "",
+        shapes[shape].constraints, has_base ? ORDER("fs", "web") PREFERENCE : "");
     struct mu_snapshot *snapshot;
     struct mu_errbuf err = {0};
     int r =
@@ -93,7 +97,7 @@ node_find(const struct mu_snapshot *snapshot, const char *id)
 
 START_TEST(every_shape_settles_with_its_service)
 {
-    const struct mu_snapshot *snapshot = settle(cluster_make(_i / 2), _i % 2);
+    const struct mu_snapshot *snapshot = settle(cluster_make(_i / 2, false), _i % 2);
     const uint32_t db = node_find(snapshot, "db");
 
     ck_assert_uint_ne(node_find(snapshot, "web"), MU_PLAN_NONE);
@@ -105,7 +109,7 @@ END_TEST
 
 START_TEST(a_restraint_is_predicted_and_reported)
 {
-    struct mu_snapshot *snapshot = cluster_make(_i);
+    struct mu_snapshot *snapshot = cluster_make(_i, false);
     const char *predicted =
         mu_oscillation_predict(&arena, snapshot, mu_sched_plan(&arena, snapshot, 0));
     const struct mu_plan *plan = mu_annotate_plan(&arena, settle(snapshot, false), 0);
@@ -118,13 +122,33 @@ END_TEST
 
 START_TEST(a_restraint_prevents_no_evacuation)
 {
-    struct mu_snapshot *snapshot = settle(cluster_make(_i), false);
+    struct mu_snapshot *snapshot = settle(cluster_make(_i, false), false);
     const uint32_t node = node_find(snapshot, "web");
 
     ck_assert_uint_ne(
         node_find(settle(mu_inject_node_standby(&arena, snapshot, node), false), "web"), node);
     snapshot->is_quorate = false;
     ck_assert_uint_eq(node_find(snapshot, "web"), MU_PLAN_NONE);
+}
+END_TEST
+
+static bool
+is_stopped(const struct mu_plan *plan, const char *id)
+{
+    return MU_ANY(one, plan->actions, plan->actions_count,
+                  one->task == MU_TASK_STOP && mu_text_equal(one->op.resource, id));
+}
+
+START_TEST(a_prerequisite_moves_after_its_restless_dependent_has_stopped)
+{
+    struct mu_snapshot *snapshot = settle(cluster_make(_i, true), false);
+    const struct mu_plan *plan;
+
+    mu_inject_set_attribute(&arena, &snapshot->status->nodes[1 - node_find(snapshot, "fs")], "home",
+                            "1");
+    plan = mu_sched_plan(&arena, snapshot, 0);
+    ck_assert(is_stopped(plan, "fs") && is_stopped(plan, "web"));
+    ck_assert(!is_stopped(mu_inject_find_step(&arena, plan), "fs"));
 }
 END_TEST
 
@@ -152,6 +176,8 @@ main(void)
     tcase_add_loop_test(tcase, every_shape_settles_with_its_service, 0, 2 * SHAPES);
     tcase_add_loop_test(tcase, a_restraint_is_predicted_and_reported, 0, SHAPES);
     tcase_add_loop_test(tcase, a_restraint_prevents_no_evacuation, 0, SHAPES);
+    tcase_add_loop_test(tcase, a_prerequisite_moves_after_its_restless_dependent_has_stopped, 0,
+                        GUEST);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

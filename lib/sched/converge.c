@@ -115,8 +115,8 @@ mu_converge_find_restless(struct mu_arena *arena, const struct mu_config *config
     bool *is_restless = NULL;
 
     for (unsigned i = cycle_find(forecast); i > 0 && i < forecast->count; i++) {
-        for (uint32_t k = 0; k < forecast->executed[i]->actions_count; k++) {
-            const struct mu_action *action = &forecast->executed[i]->actions[k];
+        for (uint32_t k = 0; k < forecast->plans[i]->actions_count; k++) {
+            const struct mu_action *action = &forecast->plans[i]->actions[k];
 
             if (is_state_change(action) && action->primitive != MU_PLAN_NONE) {
                 is_restless =
@@ -183,11 +183,22 @@ is_work_missing(const struct mu_plan *plan, const struct mu_action *action, cons
 }
 
 bool
-mu_converge_keeps_other_work(const struct mu_plan *plan, const struct mu_plan *frozen,
-                             const bool *is_restless)
+mu_converge_keeps_other_work(struct mu_arena *arena, const struct mu_plan *plan,
+                             const struct mu_plan *frozen, const bool *is_restless)
 {
+    const char **awaited = mu_arena_new(arena, const char *, plan->actions_count + 1);
+
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        if (is_disruption(&plan->actions[i]) &&
+            is_marked(is_restless, plan->actions[i].primitive)) {
+            awaited[i] = plan->actions[i].op.resource;
+        }
+    }
+    mu_plan_propagate(plan, awaited);
     return !MU_ANY(one, plan->actions, plan->actions_count,
-                   is_work_missing(frozen, one, is_restless));
+                   is_work_missing(frozen, one, is_restless) ||
+                       (awaited[one - plan->actions] && is_state_change(one) &&
+                        !is_marked(is_restless, one->primitive)));
 }
 
 bool
@@ -209,14 +220,13 @@ const bool *
 mu_converge_mark_services(struct mu_arena *arena, const struct mu_config *config,
                           const bool *is_restless)
 {
-    const uint32_t *ties = mu_ties_find(arena, config);
     bool *marks = mu_arena_new(arena, bool, config->resources_count);
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        marks[ties[i]] |= is_restless[i];
+        marks[mu_config_outermost(config, i)] |= is_restless[i];
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        marks[i] = marks[ties[i]];
+        marks[i] = marks[mu_config_outermost(config, i)];
     }
     return marks;
 }
@@ -259,16 +269,26 @@ mu_converge_restrain(struct mu_sched *sched, const struct mu_restraints *restrai
     mu_explain_warn(sched, sched->oscillation);
 }
 
-/* In a loop, each start would restart what has just been started. Stops still propagate. */
+static bool /* NOLINTNEXTLINE(misc-no-recursion): resources nest three deep. */
+is_starting(const struct mu_sched_resource *resource)
+{
+    return resource->kind == MU_RESOURCE_PRIMITIVE
+               ? resource->running_on.count == 0 && resource->assigned != MU_STATE_NONE
+               : MU_ANY(child, resource->children, resource->children_count, is_starting(*child));
+}
+
+/* In a loop, each start would restart what has just been started. A restart still propagates. */
 void
 mu_converge_relax_orderings(struct mu_sched *sched, const struct mu_restraints *restraints)
 {
-    for (size_t i = 0; restraints->is_looped && i < sched->orderings.count; i++) {
-        struct mu_ordering *ordering = &sched->orderings.items[i];
+    for (uint32_t k = 0; restraints->is_in_loop && k < sched->config->orders_count; k++) {
+        for (size_t i = 0; restraints->is_in_loop[k] && i < sched->orderings.count; i++) {
+            struct mu_ordering *ordering = &sched->orderings.items[i];
 
-        if (ordering->id && ordering->then_resource &&
-            is_marked(restraints->is_looped, ordering->then_resource->config)) {
-            ordering->flags &= ~(uint32_t)MU_ORDER_FIRST_IMPLIES_THEN;
+            if (mu_text_equal_or_null(ordering->id, sched->config->orders[k].id) &&
+                ordering->first_resource && is_starting(ordering->first_resource)) {
+                ordering->flags &= ~(uint32_t)MU_ORDER_FIRST_IMPLIES_THEN;
+            }
         }
     }
 }

@@ -21,14 +21,13 @@ struct mu_sched;
 /* Each has an entry per configured resource, or is null. */
 struct mu_restraints {
     const bool *is_sticky;
-    const bool *is_looped; /* A loop of orderings does not restart it. */
     const bool *is_frozen;
+    const bool *is_in_loop; /* Per order constraint instead. */
 };
 
 /* A plan and its successors. */
 struct mu_converge_forecast {
     const struct mu_plan *plans[MU_CONVERGE_STEPS];
-    const struct mu_plan *executed[MU_CONVERGE_STEPS]; /* The part of each plan that runs. */
     unsigned count;
     bool is_stepwise; /* An event interrupts each plan after its first step. */
 };
@@ -48,22 +47,23 @@ const bool *mu_converge_find_restless(struct mu_arena *arena, const struct mu_co
  * disruptions, and never has more of them active than now. */
 bool mu_converge_is_futile(const struct mu_converge_forecast *forecast, const bool *is_restless);
 
-/* Returns whether the plan 'frozen' does what 'plan' does for all other resources. */
-bool mu_converge_keeps_other_work(const struct mu_plan *plan, const struct mu_plan *frozen,
-                                  const bool *is_restless);
+/* Returns whether the plan 'frozen' does what 'plan' does for all other resources, and none of that
+ * needs an action of a restless one. */
+bool mu_converge_keeps_other_work(struct mu_arena *arena, const struct mu_plan *plan,
+                                  const struct mu_plan *frozen, const bool *is_restless);
 
 /* Also marks the resources on which only the plan 'frozen' acts. Returns false for none. */
 bool mu_converge_extend_freeze(const struct mu_plan *plan, const struct mu_plan *frozen,
                                bool *is_frozen);
 
-/* Marks all resources that are tied to a restless one. */
+/* Also marks the rest of the group, clone or bundle of each restless resource. */
 const bool *mu_converge_mark_services(struct mu_arena *arena, const struct mu_config *config,
                                       const bool *is_restless);
 
 /* Applies the restraints before a placement, and adds a warning. */
 void mu_converge_restrain(struct mu_sched *sched, const struct mu_restraints *restraints);
 
-/* Applies 'is_looped' after a placement. */
+/* Applies 'is_in_loop' after a placement. */
 void mu_converge_relax_orderings(struct mu_sched *sched, const struct mu_restraints *restraints);
 
 #endif /* MU_SCHED_CONVERGE_H */

@@ -362,7 +362,7 @@ struct mu_plan {
     const char *oscillation; /* The warning about restless resources (converge.h), or null. */
     const struct mu_diagnostic *suspension; /* Why nothing was planned, or null. The plan then
                                                has only the current state. */
-    bool has_loop;           /* Orderings form a loop, so one was given up. */
+    const bool *is_in_loop;  /* For each of config->orders; null if orderings form no loop. */
     bool lacks_fence_device; /* Fencing is enabled, and there is none. */
     int64_t next_change_ms; /* Wall clock of the next time at which the same
                                status gives another plan; INT64_MAX: never. */

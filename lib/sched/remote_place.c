@@ -118,8 +118,8 @@ prerequisites_ban(struct mu_sched *sched, const struct mu_sched_node *node,
             }
             needed_by[first->index] = node;
             has_grown = true;
-            /* Moving it away would restart the node. */
-            if (!mu_state_runs_on(first, node->index)) {
+            /* Moving it away would restart the node. A clone has other instances to go first. */
+            if (!mu_state_has_instances(first) && !mu_state_runs_on(first, node->index)) {
                 mu_score_give(sched, first, node->index, -MU_SCORE_INFINITY,
                               &(struct mu_plan_reason){.kind = MU_REASON_PREREQUISITE,
                                                        .source = ordering->id});

@@ -84,17 +84,16 @@ forecast_run(const struct request *request, const struct mu_snapshot *snapshot,
 
     mu_arena_init(&scratch, SIZE_MAX);
     for (;;) {
-        const struct mu_plan *executed = is_stepwise ? mu_inject_find_step(&scratch, plan) : plan;
         struct request trial = {&scratch, MU_SCHED_AHEAD, .budget = request->budget};
         struct mu_snapshot *later;
 
-        forecast.plans[forecast.count] = plan;
-        forecast.executed[forecast.count++] = executed;
+        forecast.plans[forecast.count++] = plan;
         *request->budget -= cost;
         if (mu_converge_is_complete(&forecast) || (is_stepwise && *request->budget < 0)) {
             break;
         }
-        snapshot = later = mu_inject_plan(&scratch, snapshot, executed);
+        snapshot = later = mu_inject_plan(&scratch, snapshot,
+                                          is_stepwise ? mu_inject_find_step(&scratch, plan) : plan);
         later->now_ms++; /* Only their times order the results of two nodes. */
         plan = next(&trial, snapshot);
     }
@@ -124,7 +123,7 @@ sticky_plan_make(struct request *request, const struct mu_snapshot *snapshot)
     }
     request->restraints.is_sticky =
         mu_converge_mark_services(request->arena, snapshot->config, is_restless);
-    request->restraints.is_looped = plan->has_loop ? request->restraints.is_sticky : NULL;
+    request->restraints.is_in_loop = plan->is_in_loop;
     return plan_make(request, snapshot);
 }
 
@@ -152,7 +151,7 @@ stable_plan_make(struct request *request, const struct mu_snapshot *snapshot)
     do {
         frozen = plan_make(request, snapshot);
     } while (++trials < FREEZE_TRIALS_MAX && mu_converge_extend_freeze(plan, frozen, is_frozen));
-    if (mu_converge_keeps_other_work(plan, frozen, verdict.is_restless)) {
+    if (mu_converge_keeps_other_work(request->arena, plan, frozen, verdict.is_restless)) {
         return frozen;
     }
     request->restraints.is_frozen = NULL;

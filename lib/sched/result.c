@@ -356,7 +356,9 @@ loop_warn(struct mu_sched *sched, const struct mu_loop_rest *rest,
     uint32_t count = 0;
     const char *through = "";
 
-    sched->has_loop = true;
+    if (!sched->is_in_loop) {
+        sched->is_in_loop = mu_arena_new(sched->arena, bool, sched->config->orders_count + 1);
+    }
     for (uint32_t i = begin; i < end && count < CONSTRAINTS_NAMED_MAX; i++) {
         uint32_t next = i + 1 < end ? i + 1 : begin;
         struct link link = {.first = rest->actions[rest->walk[next]],
@@ -366,6 +368,9 @@ loop_warn(struct mu_sched *sched, const struct mu_loop_rest *rest,
 
         for (uint32_t j = 0; j < count && is_new; j++) {
             is_new = strcmp(names[j], name) != 0;
+        }
+        for (uint32_t j = 0; j < sched->config->orders_count && is_new; j++) {
+            sched->is_in_loop[j] |= strcmp(sched->config->orders[j].id, name) == 0;
         }
         if (is_new) {
             names[count++] = name;
@@ -844,7 +849,7 @@ mu_result_make(struct mu_sched *sched)
         plan->next_change_ms - sched->now_ms > sched->snapshot->recheck_ms) {
         plan->next_change_ms = sched->now_ms + sched->snapshot->recheck_ms;
     }
-    plan->has_loop = sched->has_loop;
+    plan->is_in_loop = sched->is_in_loop;
     plan->oscillation = sched->oscillation;
     plan->warnings = sched->warnings.items;
     plan->warnings_count = (uint32_t)sched->warnings.count;

@@ -556,7 +556,7 @@ struct mu_sched {
     bool has_fence_device;
     bool has_unfencing;
     bool has_removed;
-    bool has_loop; /* See struct mu_plan. */
+    bool *is_in_loop; /* See struct mu_plan. */
     bool has_remote; /* There are remote nodes. */
     bool is_maintenance;
     bool is_fencing_enabled;
