@@ -1264,6 +1264,17 @@ is_favoured(const struct mu_state *state, const struct mu_state_node *node, stru
            mu_device_delay_ms(arena, &device, "pcmk_delay_base", node->name) > 0;
 }
 
+/* The user has then chosen the survivor, which a longer head start could reverse. */
+static bool
+has_agent_delay(const struct mu_state *state)
+{
+    const struct mu_config_resource *all = state->config->resources;
+
+    return MU_ANY(one, all, state->config->resources_count,
+                  one->kind == MU_RESOURCE_PRIMITIVE && one->agent_class == MU_AGENT_FENCE &&
+                      device_param_ms(state, (uint32_t)(one - all), "delay", 0) > 0);
+}
+
 /* Returns how long the other node can need to power 'self' off: what the last fencing of either
  * node has taken, or else what the device is allowed. */
 static int64_t
@@ -1275,7 +1286,7 @@ head_start_ms(const struct mu_state *state, const struct mu_state_node *self, st
     int64_t ms = 0;
 
     if (mu_state_level(state) < MU_FEATURE_SLOW_DEVICE || steps.count == 0 ||
-        steps.items[0].is_lease) {
+        steps.items[0].is_lease || has_agent_delay(state)) {
         return SPLIT_DELAY_MS;
     }
     for (uint32_t i = 0; i < state->durations_count; i++) {
