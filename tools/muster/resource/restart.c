@@ -278,6 +278,40 @@ id_add(struct mu_tool *tool, struct restart *restart, const char *id)
     restart->ids = ids;
 }
 
+static void
+dependent_add(struct mu_tool *tool, struct restart *restart, const char *id)
+{
+    if (json_is_false(json_object_get(mu_live_resource(restart->before, id), "managed"))) {
+        mu_tool_warn(tool, "the dependent resource \"%s\" is unmanaged; restart it yourself", id);
+    } else if (*mu_live_places(tool, restart->before, id)) {
+        id_add(tool, restart, id);
+    }
+}
+
+static void
+successors_add(struct mu_tool *tool, struct restart *restart, const struct mu_config *config,
+               const struct mu_config_order *order, uint32_t top)
+{
+    bool was_seen = false;
+
+    if (order->first != MU_CONFIG_NONE && order->then != MU_CONFIG_NONE &&
+        mu_config_outermost(config, order->first) == top) {
+        dependent_add(tool, restart, config->resources[order->then].id);
+    }
+    for (uint32_t i = 0; i < order->sets_count; i++) {
+        const struct mu_config_set *set = &order->sets[i];
+        const bool is_later_set = was_seen;
+
+        for (uint32_t k = 0; k < set->resources_count; k++) {
+            if (mu_config_outermost(config, set->resources[k]) == top) {
+                was_seen = true;
+            } else if (is_later_set || (was_seen && set->is_sequential)) {
+                dependent_add(tool, restart, config->resources[set->resources[k]].id);
+            }
+        }
+    }
+}
+
 /* The scheduler does not see a rolling restart, so it restarts nothing that is ordered after it. */
 static int
 dependents_add(struct mu_tool *tool, struct restart *restart, const char *id)
@@ -288,13 +322,8 @@ dependents_add(struct mu_tool *tool, struct restart *restart, const char *id)
     const uint32_t own = config ? mu_config_find_resource(config, id) : MU_CONFIG_NONE;
 
     for (uint32_t i = 0; own != MU_CONFIG_NONE && i < config->orders_count; i++) {
-        const struct mu_config_order *order = &config->orders[i];
-
-        if (order->kind == MU_ORDER_MANDATORY && order->is_symmetrical &&
-            order->first != MU_CONFIG_NONE && order->then != MU_CONFIG_NONE &&
-            mu_config_outermost(config, order->first) == mu_config_outermost(config, own) &&
-            *mu_live_places(tool, restart->before, config->resources[order->then].id)) {
-            id_add(tool, restart, config->resources[order->then].id);
+        if (config->orders[i].kind == MU_ORDER_MANDATORY && config->orders[i].is_symmetrical) {
+            successors_add(tool, restart, config, &config->orders[i], mu_config_outermost(config, own));
         }
     }
     return code;
