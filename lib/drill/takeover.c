@@ -487,6 +487,7 @@ mu_takeover_review_inventory(struct mu_takeover *takeover, struct mu_takeover_no
         /* The cluster notices by itself when one of these is corrected, so no ban is needed. */
         if (mu_drill_field_equals(one, "result", "failed") &&
             (is_advisory(json_object_get(inventory, key), json_object_get(reference, key)) ||
+             mu_drill_field_equals(one, "check", "data") ||
              mu_drill_field_equals(one, "check", "validate-all"))) {
             takeover->lowers_tolerance = true;
             mu_takeover_add_finding(
