@@ -17,6 +17,7 @@ enum {
     FILTERED_SIZE_MAX = 64 << 10,
     PLANNED_PAIRS_MAX = 256,
     STATE_SIZE_MAX = 2 << 20,
+    JOB_END_SIZE = 3 << 10,    /* What a finished job adds to the arena, but not to a status. */
     NODES_SIZE_MAX = 64 << 10, /* As JSON. */
     NODE_SIZE = 256,
     ATTRIBUTE_SIZE = 16, /* Without name and value. */
@@ -85,13 +86,15 @@ mu_request_cost_is_view_cheap(const struct mu_state *state, const struct mu_api_
 }
 
 static bool
-is_cluster_small(const struct mu_state *state)
+is_cluster_small(const struct mu_state *state, const struct mu_request_kind *kind)
 {
+    const size_t unread = strcmp(kind->name, "state") == 0 ? 0 : state->jobs.ends_count;
     size_t resources = state->config ? state->config->resources_count : 0;
 
     /* A clone has an instance for each node. */
     return state->nodes_count * (resources + state->nodes_count) <= PLANNED_PAIRS_MAX &&
-           state->config_xml.size <= PLANNED_SIZE_MAX && state->arena->used <= STATE_SIZE_MAX &&
+           state->config_xml.size <= PLANNED_SIZE_MAX &&
+           state->arena->used <= STATE_SIZE_MAX + unread * JOB_END_SIZE &&
            is_node_state_small(state);
 }
 
@@ -116,11 +119,11 @@ mu_request_cost_is_cheap(const struct mu_state *state, const struct mu_request_k
     case MU_COST_CONFIG:
         return state->config_xml.size <= CONFIG_SIZE_MAX;
     case MU_COST_CLUSTER:
-        return is_cluster_small(state);
+        return is_cluster_small(state, kind);
     case MU_COST_JOBS:
         return state->jobs.next_job + state->jobs.runs_count + state->jobs.ends_count <=
                    JOB_ROWS_MAX &&
-               is_cluster_small(state);
+               is_cluster_small(state, kind);
     case MU_COST_UNKNOWN:
         break;
     }
