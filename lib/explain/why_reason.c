@@ -722,7 +722,7 @@ stopped_role(const struct mu_why *why, const struct mu_plan_reason *reason)
 static const char *
 state_text(const struct mu_why *why, const struct mu_plan_reason *reason)
 {
-    static const char *const fixed[MU_REASON_PROMOTION + 1] = {
+    static const char *const fixed[MU_REASON_UNAVAILABLE + 1] = {
         [MU_REASON_EXCLUSIVE] =
             "resource-discovery=exclusive restricts it to other nodes",
         [MU_REASON_QUORUM] = "this partition does not have quorum",
@@ -732,6 +732,7 @@ state_text(const struct mu_why *why, const struct mu_plan_reason *reason)
             "stop_only",
         [MU_REASON_MEMBERS_ONLY] =
             "connections, fence devices and guests' containers cannot run on a remote node",
+        [MU_REASON_FAILBACK] = "it ran there before the cluster update",
         [MU_REASON_PREREQUISITE] = "that node is ordered to start after it",
         [MU_REASON_RECONNECT] = "the last attempt to connect failed, and the next one is not due",
         [MU_REASON_LEAVING] = "its remote node is shutting down",
@@ -781,8 +782,7 @@ health_text(const struct mu_why *why, const struct mu_plan_reason *reason, uint3
 }
 
 const char *
-mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
-              uint32_t node)
+mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason, uint32_t node)
 {
     struct mu_arena *arena = why->arena;
     int32_t score = mu_why_score(reason, node);
@@ -798,8 +798,6 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
         return health_text(why, reason, node);
     case MU_REASON_STICKINESS:
         return mu_text_make(arena, "it is already there (stickiness %d)", (int)reason->score);
-    case MU_REASON_FAILBACK:
-        return "it ran there before the cluster update";
     case MU_REASON_LINK:
         return mu_text_make(arena, "%s%s", reason->detail,
                             reason->score < 0 ? "" : ", but no node with a better link can run it");
@@ -834,6 +832,7 @@ mu_why_reason(const struct mu_why *why, const struct mu_plan_reason *reason,
         return promotion_text(why, reason, score);
     case MU_REASON_REPLICA:
         return replica_text(why, reason, node, score);
+    case MU_REASON_FAILBACK:
     case MU_REASON_EXCLUSIVE:
     case MU_REASON_SHUTDOWN_LOCK:
     case MU_REASON_STOPPED:

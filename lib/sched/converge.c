@@ -114,6 +114,10 @@ mu_converge_find_restless(struct mu_arena *arena, const struct mu_config *config
 {
     bool *is_restless = NULL;
 
+    /* A restart has two steps. One that is merely repeated disrupts nothing anew. */
+    if (forecast->is_stepwise && cycle_find(forecast) + 1 == forecast->count) {
+        return NULL;
+    }
     for (unsigned i = cycle_find(forecast); i > 0 && i < forecast->count; i++) {
         for (uint32_t k = 0; k < forecast->plans[i]->actions_count; k++) {
             const struct mu_action *action = &forecast->plans[i]->actions[k];

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "model/failcount.h"
 #include "model/failure_mark.h"
+#include "model/inactive.h"
 #include "model/names.h"
 #include "model/stateless.h"
 #include "sched/action.h"
@@ -648,6 +649,21 @@ is_unknown_on(const struct move *move, uint32_t node)
     return !known || MU_ALL(op, known->ops, known->ops_count, op->rc == RC_UNKNOWN);
 }
 
+/* Returns whether a node without a history of 'resource' is going to probe it. Otherwise, a plan
+ * between the two halves of a migration would repeat the first. */
+static bool
+awaits_probe(const struct mu_sched *sched, const struct mu_sched_resource *resource, uint32_t node)
+{
+    const struct mu_status_inactive *set = mu_inactive_find(sched->status, resource->name);
+
+    if (mu_remote_has_reported_state(sched, resource)) {
+        return false;
+    }
+    return (sched->flags & MU_SCHED_BARE) || resource->config == MU_STATE_NONE ||
+           !((set && mu_node_set_has(&set->nodes, node)) || resource->container ||
+             !sched->options->enable_startup_probes);
+}
+
 /* Conclusions from a migrate_to that worked. */
 static void
 migrate_read_to_done(struct mu_history *history)
@@ -689,7 +705,7 @@ migrate_read_to_done(struct mu_history *history)
         return;
     }
     if (is_online(&move, move.target) && is_unknown_on(&move, move.target) &&
-        !mu_remote_has_reported_state(history->sched, resource)) {
+        awaits_probe(history->sched, resource, move.target)) {
         return; /* A probe will tell. */
     }
     if (is_active_on_target) {

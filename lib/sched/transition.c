@@ -10,6 +10,7 @@
 #include "sched/clone.h"
 #include "sched/explain.h"
 #include "sched/fence.h"
+#include "sched/history.h"
 #include "sched/migrate.h"
 #include "sched/recurring.h"
 #include "sched/remote_order.h"
@@ -340,6 +341,22 @@ promote_on(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
 }
 
+/* The instances of a removed clone count as one resource, which has only one role. */
+static bool
+is_demoted_already(const struct mu_sched *sched, const struct mu_sched_resource *resource,
+                   uint32_t node)
+{
+    const struct mu_status_resource *known =
+        resource->config == MU_STATE_NONE && !(sched->flags & MU_SCHED_BARE)
+            ? mu_history_find(sched->nodes[node].status, resource->name)
+            : NULL;
+    const struct mu_status_op *last =
+        known && known->ops_count > 0 ? &known->ops[known->ops_count - 1] : NULL;
+
+    return last && last->task == MU_OP_TASK_DEMOTE && last->status == MU_OP_STATUS_DONE &&
+           last->rc == MU_RC_OK;
+}
+
 static void
 demote_all(struct mu_sched *sched, struct mu_sched_resource *resource,
            bool is_required)
@@ -347,7 +364,7 @@ demote_all(struct mu_sched *sched, struct mu_sched_resource *resource,
     for (size_t i = 0; i < resource->running_on.count; i++) {
         uint32_t node = resource->running_on.items[i];
 
-        if (!is_expected(resource, node)) {
+        if (!is_expected(resource, node) && !is_demoted_already(sched, resource, node)) {
             struct mu_sched_action *demote = mu_action_of(
                 sched, resource, MU_VERB_DEMOTE, node, is_required);
 
