@@ -17,6 +17,7 @@
 #include "replica/evidence.h"
 #include "replica/failure_record.h"
 #include "replica/fence_private.h"
+#include "replica/fence_race.h"
 #include "replica/fence_request.h"
 #include "replica/former_agent.h"
 #include "replica/old_reason.h"
@@ -27,10 +28,6 @@
 /* A fencing that fails begins again after a pause that grows to this. */
 static const int64_t PAUSE_MS_MAX = 30000;
 static const int64_t RESULT_SLACK_MS = 5000;
-static const int64_t SPLIT_DELAY_MS = 5000;
-/* A longer head start also delays the recovery from a real failure. */
-static const int64_t SPLIT_DELAY_MS_MAX = 30000;
-static const int64_t SPLIT_MARGIN_MS = 2000;
 /* To end an agent does not take back what it has told its device. */
 static const int64_t LATE_MS = 10000;
 /* An agent that a lease has overtaken occupies its device for at most so long. */
@@ -1210,132 +1207,23 @@ device_param_ms(const struct mu_state *state, uint32_t index, const char *name,
     return mu_value_duration_ms(text, fallback_ms);
 }
 
-/* Tells whether a node ran a resource when the other one was lost, at 'lost_ms'. Only one side
- * learns how an operation ends that was under way then, so it counts as done on both; and only
- * one side knows of later operations, so they do not count. */
-static bool
-was_running(const struct mu_state *state, const struct mu_state_node *node, const char *resource,
-            int64_t lost_ms)
-{
-    const struct mu_state_history *row = mu_evidence_find_last_op(state, node->id, resource);
-    const struct mu_pending_op *pending = NULL;
-
-    while ((pending = mu_state_next_pending_op(state, node, pending))) {
-        if (pending->task != MU_TASK_MONITOR && pending->task != MU_TASK_NOTIFY &&
-            pending->released_wall_ms < lost_ms && strcmp(pending->op.resource, resource) == 0) {
-            return pending->task != MU_TASK_STOP;
-        }
-    }
-    return row && strcmp(row->op.name, "stop") != 0 && mu_evidence_get_activity(state, row) == MU_HOLD_YES;
-}
-
-/* What a node ran: priorities first, then how many. Connections do not count: each side records
- * those of the other one as stopped, and takes them over without waiting for the fencing. */
-static int64_t
-node_worth(const struct mu_state *state, const struct mu_state_node *node, int64_t lost_ms)
-{
-    int64_t worth = 0;
-
-    for (uint32_t i = 0; i < state->config->resources_count; i++) {
-        const char *text;
-
-        if (state->config->resources[i].kind != MU_RESOURCE_PRIMITIVE ||
-            state->config->resources[i].agent_class == MU_AGENT_FENCE ||
-            state->config->resources[i].remote_node != MU_CONFIG_NONE ||
-            !was_running(state, node, state->config->resources[i].id, lost_ms)) {
-            continue;
-        }
-        text = mu_lookup_meta(state->config, i, state->wall_ms, "priority");
-        worth += (int64_t)mu_value_score(text, 0) * MU_RESOURCES_COUNT_MAX + 1;
-    }
-    return worth;
-}
-
-/* Tells whether the device that would fence 'node' first has a delay for it. */
-static bool
-is_favoured(const struct mu_state *state, const struct mu_state_node *node, struct mu_arena *arena)
-{
-    const struct mu_state_fence fence = {.target_id = node->id, .action = "off"};
-    const struct steps steps = steps_make(state, &fence, arena);
-    const struct mu_params_context device =
-        device_of(state, steps.count > 0 ? steps.items[0].device : MU_CONFIG_NONE);
-
-    return device.resource != MU_CONFIG_NONE &&
-           mu_device_delay_ms(arena, &device, "pcmk_delay_base", node->name) > 0;
-}
-
-/* The user has then chosen the survivor, which a longer head start could reverse. */
-static bool
-has_agent_delay(const struct mu_state *state)
-{
-    const struct mu_config_resource *all = state->config->resources;
-
-    return MU_ANY(one, all, state->config->resources_count,
-                  one->kind == MU_RESOURCE_PRIMITIVE && one->agent_class == MU_AGENT_FENCE &&
-                      device_param_ms(state, (uint32_t)(one - all), "delay", 0) > 0);
-}
-
-/* Returns how long the other node can need to power 'self' off: what the last fencing of either
- * node has taken, or else what the device is allowed. */
-static int64_t
-head_start_ms(const struct mu_state *state, const struct mu_state_node *self, struct mu_arena *arena)
-{
-    static const char *const limits[] = {"power_timeout", "pcmk_off_timeout", "pcmk_reboot_timeout"};
-    const struct mu_state_fence fence = {.target_id = self->id, .action = "off"};
-    const struct steps steps = steps_make(state, &fence, arena);
-    int64_t ms = 0;
-
-    if (mu_state_level(state) < MU_FEATURE_SLOW_DEVICE || steps.count == 0 ||
-        steps.items[0].is_lease || has_agent_delay(state)) {
-        return SPLIT_DELAY_MS;
-    }
-    for (uint32_t i = 0; i < state->durations_count; i++) {
-        const struct mu_state_duration *one = &state->durations[i];
-
-        if ((one->task == MU_TASK_FENCE_OFF || one->task == MU_TASK_FENCE_REBOOT) &&
-            one->newest_ms > ms) {
-            const struct mu_state_node *target = mu_state_find_node_by_name(state, one->name);
-
-            ms = target && mu_state_is_voter(target) ? one->newest_ms : ms;
-        }
-    }
-    for (size_t i = 0; i < MU_COUNT(limits) && ms == 0; i++) {
-        ms = device_param_ms(state, steps.items[0].device, limits[i], 0);
-    }
-    if (ms > SPLIT_DELAY_MS_MAX - SPLIT_MARGIN_MS) {
-        return SPLIT_DELAY_MS_MAX;
-    }
-    return ms + SPLIT_MARGIN_MS > SPLIT_DELAY_MS ? ms + SPLIT_MARGIN_MS : SPLIT_DELAY_MS;
-}
-
-/* Of two nodes that lost sight of each other, both have quorum, and both would
- * shoot at once. Both remember the same state, so both know which of them is
- * the favourite; the other one waits long enough to be shot first. An
- * operator's own delay takes the place of this one, on both sides: they could cancel out. */
 static int64_t
 split_delay_ms(const struct mu_state *state, const struct mu_state_fence *fence,
                struct mu_arena *arena)
 {
-    const struct mu_state_node *target =
-        mu_state_find_node(state, fence->target_id);
-    const struct mu_state_node *self;
-    int64_t own;
-    int64_t theirs;
+    struct mu_fence_race race = {.target = mu_state_find_node(state, fence->target_id)};
+    struct steps steps;
 
-    if (mu_state_count_voters(state) != 2 || state->members_count != 1 || !target ||
-        !mu_state_is_voter(target) || state->members[0].node_id == target->id) {
+    if (mu_state_count_voters(state) != 2 || state->members_count != 1 || !race.target ||
+        !mu_state_is_voter(race.target) || state->members[0].node_id == race.target->id ||
+        !(race.self = mu_state_find_node(state, state->members[0].node_id))) {
         return 0;
     }
-    self = mu_state_find_node(state, state->members[0].node_id);
-    if (!self || is_favoured(state, self, arena)) {
-        return 0;
-    }
-    own = node_worth(state, self, target->since_ms);
-    theirs = node_worth(state, target, target->since_ms);
-    if (own != theirs) {
-        return own > theirs ? 0 : head_start_ms(state, self, arena);
-    }
-    return self->id < target->id ? 0 : head_start_ms(state, self, arena);
+    steps = steps_make(
+        state, &(struct mu_state_fence){.target_id = race.self->id, .action = "off"}, arena);
+    race.device = device_of(state, steps.count > 0 ? steps.items[0].device : MU_CONFIG_NONE);
+    race.is_lease = steps.count > 0 && steps.items[0].is_lease;
+    return mu_fence_race_delay_ms(state, &race, arena);
 }
 
 /* The delay is there to let one side of a split win.

@@ -1,0 +1,118 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "replica/fence_race.h"
+
+#include <string.h>
+
+#include "base/array.h"
+#include "base/value.h"
+#include "model/device.h"
+#include "model/lookup.h"
+#include "replica/evidence.h"
+#include "replica/feature.h"
+
+enum {
+    DELAY_MS_MIN = 5000,
+    DELAY_MS_MAX = 30000, /* A head start also delays the recovery from a real failure. */
+    MARGIN_MS = 2000,
+};
+
+/* Tells whether a node ran a resource when the other one was lost, at 'lost_ms'. Only one side
+ * learns how an operation ends that was under way then, so it counts as done on both; and only
+ * one side knows of later operations, so they do not count. */
+static bool
+was_running(const struct mu_state *state, const struct mu_state_node *node, const char *resource,
+            int64_t lost_ms)
+{
+    const struct mu_state_history *row = mu_evidence_find_last_op(state, node->id, resource);
+    const struct mu_pending_op *pending = NULL;
+
+    while ((pending = mu_state_next_pending_op(state, node, pending))) {
+        if (pending->task != MU_TASK_MONITOR && pending->task != MU_TASK_NOTIFY &&
+            pending->released_wall_ms < lost_ms && strcmp(pending->op.resource, resource) == 0) {
+            return pending->task != MU_TASK_STOP;
+        }
+    }
+    return row && strcmp(row->op.name, "stop") != 0 &&
+           mu_evidence_get_activity(state, row) == MU_HOLD_YES;
+}
+
+/* What a node ran: priorities first, then how many. Connections do not count: each side records
+ * those of the other one as stopped, and takes them over without waiting for the fencing. */
+static int64_t
+node_worth(const struct mu_state *state, const struct mu_state_node *node, int64_t lost_ms)
+{
+    int64_t worth = 0;
+
+    for (uint32_t i = 0; i < state->config->resources_count; i++) {
+        const char *text;
+
+        if (state->config->resources[i].kind != MU_RESOURCE_PRIMITIVE ||
+            state->config->resources[i].agent_class == MU_AGENT_FENCE ||
+            state->config->resources[i].remote_node != MU_CONFIG_NONE ||
+            !was_running(state, node, state->config->resources[i].id, lost_ms)) {
+            continue;
+        }
+        text = mu_lookup_meta(state->config, i, state->wall_ms, "priority");
+        worth += (int64_t)mu_value_score(text, 0) * MU_RESOURCES_COUNT_MAX + 1;
+    }
+    return worth;
+}
+
+/* The user has then chosen the survivor, which a longer head start could reverse. */
+static bool
+has_agent_delay(struct mu_params_context device)
+{
+    for (device.resource = 0; device.resource < device.config->resources_count; device.resource++) {
+        if (mu_device_is_enabled(device.config, device.resource) &&
+            mu_value_duration_ms(mu_device_param(&device, "delay"), 0) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns how long the other node can need to power this one off: what the last fencing of either
+ * node has taken, or else what the device is allowed. */
+static int64_t
+head_start_ms(const struct mu_state *state, const struct mu_fence_race *race)
+{
+    static const char *const limits[] = {"pcmk_off_timeout", "pcmk_reboot_timeout"};
+    int64_t ms = 0;
+
+    if (mu_state_level(state) < MU_FEATURE_SLOW_DEVICE || race->device.resource == MU_CONFIG_NONE ||
+        race->is_lease || has_agent_delay(race->device)) {
+        return DELAY_MS_MIN;
+    }
+    for (uint32_t i = 0; i < state->durations_count; i++) {
+        const struct mu_state_duration *one = &state->durations[i];
+
+        if ((one->task == MU_TASK_FENCE_OFF || one->task == MU_TASK_FENCE_REBOOT) &&
+            one->newest_ms > ms &&
+            (strcmp(one->name, race->self->name) == 0 ||
+             strcmp(one->name, race->target->name) == 0)) {
+            ms = one->newest_ms;
+        }
+    }
+    for (size_t i = 0; i < MU_COUNT(limits) && ms == 0; i++) {
+        ms = mu_value_duration_ms(mu_device_param(&race->device, limits[i]), 0);
+    }
+    if (ms > DELAY_MS_MAX - MARGIN_MS) {
+        return DELAY_MS_MAX;
+    }
+    return ms + MARGIN_MS > DELAY_MS_MIN ? ms + MARGIN_MS : DELAY_MS_MIN;
+}
+
+int64_t
+mu_fence_race_delay_ms(const struct mu_state *state, const struct mu_fence_race *race,
+                       struct mu_arena *arena)
+{
+    const int64_t own = node_worth(state, race->self, race->target->since_ms);
+    const int64_t other = node_worth(state, race->target, race->target->since_ms);
+    const bool is_favored =
+        race->device.resource != MU_CONFIG_NONE &&
+        mu_device_delay_ms(arena, &race->device, "pcmk_delay_base", race->self->name) > 0;
+
+    return is_favored || own > other || (own == other && race->self->id < race->target->id)
+               ? 0
+               : head_start_ms(state, race);
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_REPLICA_FENCE_RACE_H
+#define MU_REPLICA_FENCE_RACE_H
+
+/* Decides which of two nodes fences first in a split, in which both have quorum.
+ *
+ * Invariant: both nodes remember the same state, so they agree on which of them waits. A delay that
+ * the user has configured replaces this one on both sides, because the two could cancel out. */
+
+#include "model/params.h"
+#include "replica/state.h"
+
+struct mu_fence_race {
+    const struct mu_state_node *self;
+    const struct mu_state_node *target;
+    struct mu_params_context device; /* The first that would fence 'self'; it can be none. */
+    bool is_lease;                   /* That step is the expiry of a lease. */
+};
+
+/* Returns how long 'self' waits before it fences 'target'. */
+int64_t mu_fence_race_delay_ms(const struct mu_state *state, const struct mu_fence_race *race,
+                               struct mu_arena *arena);
+
+#endif /* MU_REPLICA_FENCE_RACE_H */
