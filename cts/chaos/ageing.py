@@ -39,29 +39,35 @@ def find_daemon(lab: Lab, node: str) -> int:
     return int(min(found, key=lambda pid: int(found[pid][0])))
 
 
-def measure(lab: Lab, node: str) -> tuple[float, float]:
-    """Return the resident memory in MB, and the CPU time of a status in ms."""
-    proc = f"/proc/{find_daemon(lab, node)}"
-    times = []
-    for number in range(SAMPLES):
-        lab.muster(node, "--wait", "node", "status-attr", node, "set", "counter", str(number))
-        before = int(kernel.read_text(f"{proc}/schedstat").split()[0])
-        lab.muster_status(node)
-        times.append(int(kernel.read_text(f"{proc}/schedstat").split()[0]) - before)
-    time.sleep(IDLE_S)
-    resident_kb = re.findall(r"VmRSS:\s*(\d+)", kernel.read_text(f"{proc}/status"))[0]
-    return int(resident_kb) / 1000, statistics.median(times) / 1e6
+def measure_status_ms(lab: Lab, node: str, pid: int) -> float:
+    before = int(kernel.read_text(f"/proc/{pid}/schedstat").split()[0])
+    lab.muster_status(node)
+    return (int(kernel.read_text(f"/proc/{pid}/schedstat").split()[0]) - before) / 1e6
 
 
-def compare(lab: Lab, node: str) -> bool:
-    aged = measure(lab, node)
-    lab.stop_daemon(node)
-    lab.wait_online([other for other in lab.nodes if other != node])
-    lab.start_daemon(node)
+def measure_memory_mb(pid: int) -> float:
+    """Corosync's buffers do not count: they have a fixed size, and become resident with any traffic."""
+    return sum(map(int, re.findall(r"Rss(?:Anon|File):\s*(\d+)", kernel.read_text(f"/proc/{pid}/status")))) / 1000
+
+
+def compare(lab: Lab) -> bool:
+    """The daemons take turns, so that the load of the machine affects all alike."""
+    *aged, fresh = lab.nodes
+    lab.stop_daemon(fresh)
+    lab.wait_online(aged)
+    lab.start_daemon(fresh)
     lab.wait_online()
-    fresh = measure(lab, node)
-    print(f"{node}: {aged[0]:.1f} MB and {aged[1]:.2f} ms; after a restart {fresh[0]:.1f} MB and {fresh[1]:.2f} ms")
-    return all(old <= RATIO_MAX * new for old, new in zip(aged, fresh))
+    pids = {node: find_daemon(lab, node) for node in lab.nodes}
+    times: dict[str, list[float]] = {node: [] for node in pids}
+    for number in range(SAMPLES):
+        for node, pid in pids.items():
+            lab.muster(node, "--wait", "node", "status-attr", node, "set", "counter", str(number))
+            times[node].append(measure_status_ms(lab, node, pid))
+    time.sleep(IDLE_S)
+    costs = {node: (measure_memory_mb(pid), statistics.median(times[node])) for node, pid in pids.items()}
+    for node, (memory_mb, status_ms) in costs.items():
+        print(f"{node} ({'aged' if node in aged else 'fresh'}): {memory_mb:.1f} MB, {status_ms:.2f} ms")
+    return all(old <= RATIO_MAX * new for node in aged for old, new in zip(costs[node], costs[fresh]))
 
 
 def main() -> int:
@@ -75,8 +81,7 @@ def main() -> int:
             + "primitive power stonith:fence_lab\nlocation home web0 inf: node1\n")
         for day in range(options.days):
             lab.run(lab.nodes[day % 3], "sh", "-ec", f"PATH=/usr/libexec/muster/pcmk:$PATH day={day}; {DAY}")
-        results = [compare(lab, node) for node in lab.nodes]
-        return 0 if all(results) else 1
+        return 0 if compare(lab) else 1
 
 
 if __name__ == "__main__":

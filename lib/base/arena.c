@@ -15,7 +15,7 @@ enum {
     BLOCK_SIZE_KEPT = 1000 * 1024,
     HUGE_PAGE_SIZE = 2 << 20,
     BLOCK_SIZE_HUGE = 4 * HUGE_PAGE_SIZE,
-    BLOCKS_HUGE_FROM = 8 << 20, /* An unused page is then a small part of the arena. */
+    BLOCKS_HUGE_FROM = 3 << 20, /* An unused page is then a small part of the arena. */
 };
 
 struct mu_arena_block {
