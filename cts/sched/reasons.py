@@ -88,6 +88,7 @@ def sum_of(reasons, is_promotion, without=()):
 
 class Case:
     def __init__(self, path):
+        self.path = path
         self.root = ET.parse(path).getroot()
         self.plan = answer_of(path, "simulate")
         self.answers = answer_of(path, "why")
@@ -104,10 +105,22 @@ class Case:
                     self.names.add(one.get(name))
 
     def problems(self):
+        yield from self.causes()
+        if any(self.explanations()) and self.is_adjusted():
+            self.scores, self.places = {}, {}
+        yield from self.explanations()
+
+    def explanations(self):
         for answer in self.answers:
             yield from self.sums(answer)
             yield from self.sentences(answer)
-        yield from self.causes()
+
+    def is_adjusted(self):
+        """The command "why" explains the cluster's plan, and "simulate" prints Pacemaker's. Two rules make their
+        scores differ; the reasons must then still add up to the scores of "why"."""
+        status = subprocess.run([PROGRAM, "--file", self.path, "--format", "json", "status"],
+                                check=False, capture_output=True, timeout=60).stdout
+        return b"restarted endlessly" in status or '"prerequisite"' in json.dumps(self.answers)
 
     def sums(self, answer):
         """Reasons against scores."""

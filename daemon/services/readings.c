@@ -13,8 +13,8 @@
 #include "daemon/services/loss_watch.h"
 #include "daemon/services/ring_id_file.h"
 #include "replica/remotes.h"
-#include "show/machine.h"
 #include "sys/clock.h"
+#include "sys/machine.h"
 
 enum { POLL_MS = 1000, RETRY_MS = 2000 };
 

@@ -24,8 +24,8 @@
 #include "daemon/web/session.h"
 #include "daemon/web/site.h"
 #include "daemon/web/watch.h"
-#include "show/machine.h"
 #include "sys/file_io.h"
+#include "sys/machine.h"
 
 enum {
     PAGE_CONNECTIONS = 128, /* One address gets 96: six for each of 16 browsers. */

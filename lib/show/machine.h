@@ -14,12 +14,6 @@
 #include "base/diagnostic.h"
 #include "show/status_context.h"
 
-/* muster-web sets the modification time of this file to the expiry of the certificate that it
- * serves. musterd thus reads nothing that an unprivileged process has written. */
-#define MU_MACHINE_CERTIFICATE_MARK "/run/muster-web/certificate-expiry"
-
-enum { MU_MACHINE_CERTIFICATE_DAYS = 21 }; /* An ACME client renews earlier. */
-
 /* The values are stored. */
 enum mu_symptom {
     MU_SYMPTOM_GAP_START,   /* The event loop last ran before a gap. */

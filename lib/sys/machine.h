@@ -14,6 +14,12 @@
 
 enum { MU_MACHINE_BOOT_ID_SIZE = 128 };
 
+/* muster-web sets the modification time of this file to the expiry of the certificate that it
+ * serves. musterd thus reads nothing that an unprivileged process has written. */
+#define MU_MACHINE_CERTIFICATE_MARK "/run/muster-web/certificate-expiry"
+
+enum { MU_MACHINE_CERTIFICATE_DAYS = 21 }; /* An ACME client renews earlier. */
+
 /* Returns whether this process runs in a container or a lab node. */
 bool mu_machine_is_container(void);
 
