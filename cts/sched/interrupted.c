@@ -407,6 +407,7 @@ mu_interrupted_is_awaited(struct mu_arena *arena, const struct mu_plan *plan)
                        one->task == begun->task && one->task != MU_TASK_NOTIFY &&
                        one->task != MU_TASK_STOP && one->node == begun->node &&
                        one->op.interval_ms == begun->op.interval_ms &&
+                       mu_text_equal_or_null(one->instance, begun->instance) &&
                        mu_text_equal_or_null(one->op.name, begun->op.name) &&
                        mu_text_equal_or_null(one->op.resource, begun->op.resource));
 }

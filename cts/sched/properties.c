@@ -119,14 +119,40 @@ time_advance(struct mu_arena *arena, const struct mu_snapshot *snapshot)
     return later;
 }
 
+/* A daemon has flights instead of pending entries in its history. */
+static const struct mu_snapshot *
+pending_ops_drop(struct mu_arena *arena, const struct mu_snapshot *file)
+{
+    struct mu_snapshot *copy = mu_arena_copy(arena, file, sizeof(*copy));
+    struct mu_status *status = mu_arena_copy(arena, file->status, sizeof(*status));
+
+    copy->status = status;
+    status->nodes =
+        mu_arena_copy(arena, status->nodes, status->nodes_count * sizeof(*status->nodes));
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        struct mu_status_node *node = &status->nodes[i];
+        struct mu_status_resource *rows =
+            mu_arena_copy(arena, node->resources, node->resources_count * sizeof(*rows));
+
+        node->resources = rows;
+        for (uint32_t k = 0; k < node->resources_count; k++) {
+            while (rows[k].ops_count > 0 &&
+                   rows[k].ops[rows[k].ops_count - 1].status == MU_OP_STATUS_PENDING) {
+                rows[k].ops_count--;
+            }
+        }
+    }
+    return copy;
+}
+
 /* A file leaves the state of a remote node to be derived from its connection, as Pacemaker does. A
  * daemon knows that state, and keeps no history of a lost connection or of a node that is down. */
 static const struct mu_snapshot *
 live_make(struct mu_arena *arena, const struct mu_snapshot *file)
 {
-    const struct mu_snapshot *live =
-        mu_audit_remote_fill_node_states(arena, file, mu_sched_plan(arena, file, MU_SCHED_STATE));
+    const struct mu_snapshot *live = pending_ops_drop(arena, file);
 
+    live = mu_audit_remote_fill_node_states(arena, live, mu_sched_plan(arena, live, MU_SCHED_STATE));
     for (uint32_t i = 0; i < file->status->nodes_count; i++) {
         const enum mu_remote_state state = live->status->nodes[i].remote_state;
         struct mu_snapshot *next;
@@ -233,7 +259,8 @@ mu_properties_check(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         return 0;
     }
     /* Which ordering of a loop is given up depends on how they are listed. */
-    if (!look.plan->is_in_loop && !has_parallel_colocations(snapshot->config)) {
+    if (!look.plan->is_in_loop && !mu_sched_plan(arena, snapshot, MU_SCHED_BARE)->is_in_loop &&
+        !has_parallel_colocations(snapshot->config)) {
         permuted_check(&look, permuted);
     }
     snapshot = live_make(arena, snapshot);
@@ -390,8 +417,10 @@ starts_check(struct look *look, uint32_t start)
         active += is_start(&plan->actions[i]) &&
                   plan->actions[i].primitive == action->primitive;
     }
-    if (active > clone_number(look, action->primitive, "clone-max",
-                              (int32_t)plan->nodes_count)) {
+    /* A restart in place adds no instance. */
+    if (active > clone_number(look, action->primitive, "clone-max", (int32_t)plan->nodes_count) &&
+        !MU_ANY(place, plan->before, plan->before_count,
+                place->node == action->node && is_same(place, action))) {
         mu_text_buffer_add(look->found, "twice: %s may be one of %d\n",
                            action_text(look->arena, look->snapshot, action),
                            (int)active);
@@ -488,7 +517,7 @@ is_begun(const struct look *look, const struct mu_plan_placement *place,
                       meta_of(action, "migrate_source")) == 0;
     }
     return place->node == action->node && place->is_pending &&
-           place->pending_task && strcmp(place->pending_task, "start") == 0;
+           (place->pending_node != action->node || strcmp(place->pending_task, "start") == 0);
 }
 
 static const char *

@@ -56,6 +56,7 @@ REGRESSIONS = (
     197291, 405047,  # Scores change after the placement.
     177997, 199098,  # A member has no node, but its group has.
     170319, 192898, 197398, 400176,  # Whether preferences for a promotion count.
+    146059, 146334,  # A restless resource is restrained.
     400029, 400200,  # The members of a group are not colocated.
 )
 
@@ -118,9 +119,9 @@ class Case:
     def is_adjusted(self):
         """The command "why" explains the cluster's plan, and "simulate" prints Pacemaker's. Two rules make their
         scores differ; the reasons must then still add up to the scores of "why"."""
-        status = subprocess.run([PROGRAM, "--file", self.path, "--format", "json", "status"],
+        report = subprocess.run([PROGRAM, "--file", self.path, "--format", "json", "check"],
                                 check=False, capture_output=True, timeout=60).stdout
-        return b"restarted endlessly" in status or '"prerequisite"' in json.dumps(self.answers)
+        return b"restarted endlessly" in report or '"prerequisite"' in json.dumps(self.answers)
 
     def sums(self, answer):
         """Reasons against scores."""

@@ -390,6 +390,12 @@ mu_why_kept(const struct mu_why *why, uint32_t instance)
     return "it is unmanaged";
 }
 
+static bool
+is_left_alone(const struct mu_plan_instance *about)
+{
+    return !about->is_managed || about->choice == MU_CHOICE_LEFT;
+}
+
 struct mu_why_remedies
 mu_why_release(const struct mu_why *why, uint32_t instance)
 {
@@ -565,7 +571,7 @@ mu_why_everywhere(const struct mu_why *why, uint32_t instance)
     if (about->choice == MU_CHOICE_STOP_ALL) {
         return "stop-all-resources is true";
     }
-    if (!about->is_managed) {
+    if (is_left_alone(about)) {
         return mu_why_kept(why, instance);
     }
     reason = everywhere_find(why, instance);
@@ -1081,7 +1087,7 @@ mu_why_promotion(const struct mu_why *why, uint32_t instance)
     const struct mu_plan_instance *about = &why->plan->instances[instance];
     uint32_t whole = whole_of(why, instance);
 
-    if (!about->is_managed) {
+    if (is_left_alone(about)) {
         return about->is_blocked ? "it is blocked" : mu_why_kept(why, instance);
     }
     return about->role_after == MU_ROLE_PROMOTED
@@ -1119,7 +1125,7 @@ others_add(const struct mu_why *why, uint32_t instance,
     const char **texts;
     uint32_t told = 0;
 
-    if (about->scores && about->choice != MU_CHOICE_KEPT) {
+    if (about->scores && about->choice != MU_CHOICE_KEPT && about->choice != MU_CHOICE_LEFT) {
         texts = obstacles_list(why, instance, about->node, about->current);
         for (uint32_t node = 0; node < why->plan->nodes_count; node++) {
             const char *obstacle = texts[node];
@@ -1184,7 +1190,7 @@ mu_why_instance(const struct mu_why *why, uint32_t instance)
     struct mu_text_buffer text;
 
     if (about->node == MU_PLAN_NONE && about->current != MU_PLAN_NONE &&
-        (!about->is_managed || why->plan->suspension)) {
+        (is_left_alone(about) || why->plan->suspension)) {
         return mu_text_make(why->arena, "stays on %s: %s",
                             node_name(why, about->current),
                             mu_why_everywhere(why, instance));
@@ -1200,7 +1206,7 @@ mu_why_instance(const struct mu_why *why, uint32_t instance)
                             mu_why_retry(why, instance));
     }
     /* Fencing stops even an unmanaged resource. */
-    if ((about->blocked || !about->is_managed) && about->current == about->node &&
+    if ((about->blocked || is_left_alone(about)) && about->current == about->node &&
         about->outcome == MU_PLAN_NONE) {
         return mu_text_make(why->arena, "will be stopped on %s and cannot restart: %s",
                             node_name(why, about->node),

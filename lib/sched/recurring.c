@@ -155,6 +155,17 @@ inactive_on(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
 }
 
+/* Returns whether its start cannot run, as without quorum. */
+static bool
+stays_stopped(const struct mu_sched *sched, const struct mu_sched_resource *resource)
+{
+    const struct mu_sched_action *start =
+        mu_action_find(resource, mu_key(MU_VERB_START), resource->assigned);
+
+    return !(sched->flags & MU_SCHED_BARE) && resource->running_on.count == 0 && start &&
+           !mu_action_has(start, MU_FLAG_RUNNABLE);
+}
+
 /* Monitors with role=Stopped find copies that nobody started. */
 static void
 inactive_act(struct mu_sched *sched, struct mu_sched_resource *resource,
@@ -165,7 +176,7 @@ inactive_act(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
     if (resource->assigned != MU_STATE_NONE &&
         mu_action_find(resource, monitor->key, resource->assigned) &&
-        resource->next_role > MU_ROLE_STOPPED) {
+        resource->next_role > MU_ROLE_STOPPED && !stays_stopped(sched, resource)) {
         struct mu_sched_action *cancel = mu_recurring_cancel(
             sched, resource, monitor->key, resource->assigned);
 
