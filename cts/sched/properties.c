@@ -417,10 +417,10 @@ starts_check(struct look *look, uint32_t start)
         active += is_start(&plan->actions[i]) &&
                   plan->actions[i].primitive == action->primitive;
     }
-    /* A restart in place adds no instance. */
+    /* A restart or a move adds no instance. */
     if (active > clone_number(look, action->primitive, "clone-max", (int32_t)plan->nodes_count) &&
         !MU_ANY(place, plan->before, plan->before_count,
-                place->node == action->node && is_same(place, action))) {
+                place->node != MU_PLAN_NONE && is_same(place, action))) {
         mu_text_buffer_add(look->found, "twice: %s may be one of %d\n",
                            action_text(look->arena, look->snapshot, action),
                            (int)active);

@@ -113,10 +113,11 @@ START_TEST(a_restraint_is_predicted_and_reported)
     const char *predicted =
         mu_oscillation_predict(&arena, snapshot, mu_sched_plan(&arena, snapshot, 0));
     const struct mu_plan *plan = mu_annotate_plan(&arena, settle(snapshot, false), 0);
+    const bool is_reported =
+        MU_ANY(one, plan->warnings, plan->warnings_count, *one == plan->oscillation);
 
-    ck_assert_pstr_eq(predicted, plan->oscillation);
-    ck_assert_int_eq(MU_ANY(one, plan->warnings, plan->warnings_count, *one == plan->oscillation),
-                     _i <= CAPACITY);
+    ck_assert(mu_text_equal_or_null(predicted, plan->oscillation));
+    ck_assert(is_reported == (_i <= CAPACITY));
 }
 END_TEST
 

@@ -430,29 +430,37 @@ bans_doubt(const struct mu_state *state, struct mu_state_node *node)
         node->is_remote && node->is_unheard && mu_state_level(state) >= MU_FEATURE_REMOTE_BANS;
 }
 
+/* Returns the IDs of the resources that are banned from 'node', or null. */
+static const char *
+bans_list(struct mu_arena *arena, const struct mu_config *config, const char *node)
+{
+    struct mu_text_buffer list;
+
+    if (!MU_ANY(one, config->locations, config->locations_count,
+                mu_text_equal_or_null(one->node, node))) {
+        return NULL;
+    }
+    mu_text_buffer_init(&list, arena);
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        if (mu_discovery_is_banned(config, i, node)) {
+            mu_text_buffer_add(&list, "%s ", config->resources[i].id);
+        }
+    }
+    return list.data;
+}
+
 const char **
 mu_apply_remote_list_bans(struct mu_apply *apply)
 {
     const struct mu_state *state = apply->state;
-    const struct mu_config *config = state->config;
     const char **lists = mu_arena_new(apply->scratch, const char *, state->nodes_count + 1);
 
-    for (uint32_t i = 0; config && i < state->nodes_count; i++) {
+    for (uint32_t i = 0; state->config && i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
-        struct mu_text_buffer list;
 
-        if (!node->is_remote || !node->is_unheard || node->remote.is_unprobed ||
-            !MU_ANY(one, config->locations, config->locations_count,
-                    mu_text_equal_or_null(one->node, node->name))) {
-            continue;
+        if (node->is_remote && node->is_unheard && !node->remote.is_unprobed) {
+            lists[i] = bans_list(apply->scratch, state->config, node->name);
         }
-        mu_text_buffer_init(&list, apply->scratch);
-        for (uint32_t k = 0; k < config->resources_count; k++) {
-            if (mu_discovery_is_banned(config, k, node->name)) {
-                mu_text_buffer_add(&list, "%s ", config->resources[k].id);
-            }
-        }
-        lists[i] = list.data;
     }
     return lists;
 }

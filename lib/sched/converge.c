@@ -154,6 +154,12 @@ has_action(const struct mu_plan *plan, const struct mu_action *action)
     return MU_ANY(one, plan->actions, plan->actions_count, is_same_action(one, action));
 }
 
+static bool
+is_repeated(const struct mu_plan *const *cycle, unsigned count, const struct mu_action *action)
+{
+    return MU_ANY(later, cycle, count, has_action(*later, action));
+}
+
 bool
 mu_converge_is_futile(const struct mu_converge_forecast *forecast, const bool *is_restless)
 {
@@ -167,8 +173,7 @@ mu_converge_is_futile(const struct mu_converge_forecast *forecast, const bool *i
 
         if (is_marked(is_restless, action->primitive) &&
             (is_disruption(action) || action->task == MU_TASK_RELOAD_AGENT) &&
-            (action->is_unavoidable ||
-             !MU_ANY(later, cycle, forecast->count - first, has_action(*later, action)))) {
+            (action->is_unavoidable || !is_repeated(cycle, forecast->count - first, action))) {
             return false;
         }
     }

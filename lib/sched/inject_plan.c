@@ -112,6 +112,13 @@ is_active(const struct mu_status_resource *row)
            (last->rc != MU_RC_NOT_RUNNING || last->expected_rc != MU_RC_NOT_RUNNING);
 }
 
+static bool
+has_cancelled_op(const struct mu_status_resource *row, const struct mu_action *action)
+{
+    return action->task == MU_TASK_CANCEL &&
+           MU_ANY(op, row->ops, row->ops_count, op->key.interval_ms == action->op.interval_ms);
+}
+
 /* Old histories number the instances of anonymous clones, in their own way:
  * what is active is meant, once there is any. */
 static struct mu_status_resource *
@@ -134,10 +141,7 @@ history_find(const struct rows *rows, const struct mu_action *action)
         }
         rank = is_active(row) ? 3 : 1;
         rank += action->instance && strcmp(id, action->instance) == 0;
-        if (action->task == MU_TASK_CANCEL &&
-            MU_ANY(op, row->ops, row->ops_count, op->key.interval_ms == action->op.interval_ms)) {
-            rank += 4;
-        }
+        rank += has_cancelled_op(row, action) ? 4 : 0;
         if (action->instance && id[length] == ':' && rank > found_rank) {
             found = row;
             found_rank = rank;
@@ -614,14 +618,19 @@ ends_step(const struct mu_action *action)
                : action->task != MU_TASK_NOTIFY && action->task != MU_TASK_CANCEL;
 }
 
+static bool
+begins_later_step(const struct mu_plan *plan, const struct mu_action *action)
+{
+    return MU_ANY(first, action->after, action->after_count, ends_step(&plan->actions[*first]));
+}
+
 const struct mu_plan *
 mu_inject_find_step(struct mu_arena *arena, const struct mu_plan *plan)
 {
     const char **causes = mu_arena_new(arena, const char *, plan->actions_count + 1);
 
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        if (MU_ANY(first, plan->actions[i].after, plan->actions[i].after_count,
-                   ends_step(&plan->actions[*first]))) {
+        if (begins_later_step(plan, &plan->actions[i])) {
             causes[i] = "it waits";
         }
     }
