@@ -1231,6 +1231,10 @@ mu_why_stopped(const struct mu_why *why, uint32_t instance)
 {
     const struct mu_plan_instance *about = &why->plan->instances[instance];
 
+    if (about->node != MU_PLAN_NONE && about->active_count > 1 && !about->blocked &&
+        !mu_why_everywhere(why, instance)) {
+        return "it is active on several nodes, and starts after it has stopped on all of them";
+    }
     return about->node != MU_PLAN_NONE && about->blocked ? about->blocked
                                                          : nowhere_text(why, instance);
 }
