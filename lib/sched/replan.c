@@ -15,6 +15,7 @@ enum {
     /* What all stepwise forecasts may cost, in instances times nodes. */
     STEPS_BUDGET = 2000000,
     STEP_COST_MIN = 1000,
+    INSTANCE_COST = 100, /* An instance itself costs as much as its scores for so many nodes. */
 };
 
 struct request {
@@ -77,7 +78,8 @@ static struct verdict
 forecast_run(const struct request *request, const struct mu_snapshot *snapshot,
              const struct mu_plan *plan, planner *next, bool is_stepwise)
 {
-    const int64_t cost = STEP_COST_MIN + (int64_t)plan->before_count * plan->nodes_count;
+    const int64_t cost =
+        STEP_COST_MIN + (int64_t)plan->before_count * (INSTANCE_COST + plan->nodes_count);
     struct mu_converge_forecast forecast = {.is_stepwise = is_stepwise};
     struct verdict verdict = {0};
     struct mu_arena scratch;
@@ -104,6 +106,7 @@ forecast_run(const struct request *request, const struct mu_snapshot *snapshot,
     return verdict;
 }
 
+/* Plans with stickiness for whatever would otherwise be restless, and notes that in 'request'. */
 static const struct mu_plan *
 sticky_plan_make(struct request *request, const struct mu_snapshot *snapshot)
 {
@@ -127,6 +130,7 @@ sticky_plan_make(struct request *request, const struct mu_snapshot *snapshot)
     return plan_make(request, snapshot);
 }
 
+/* Freezes what stays restless despite stickiness. A precaution that causes a cycle is dropped. */
 static const struct mu_plan *
 stable_plan_make(struct request *request, const struct mu_snapshot *snapshot)
 {
