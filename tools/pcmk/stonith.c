@@ -464,6 +464,15 @@ is_about(const json_t *one, const char *node)
            (strcmp(node, "*") == 0 || mu_text_casecmp(node, target) == 0);
 }
 
+/* 'one' is listed after 'other'. For the same node that decides, because a confirmation has only
+ * the coarse time of the cluster. */
+static bool
+is_later(const json_t *one, const json_t *other)
+{
+    return json_equal(json_object_get(one, "target"), json_object_get(other, "target")) ||
+           mu_field_time_or(one, "ended", 0) >= mu_field_time_or(other, "ended", 0);
+}
+
 /* Returns the successful fencing of the call's node that ended last, or null. Only
  * --history counts an unfencing, and only one that was requested. */
 static const json_t *
@@ -476,7 +485,7 @@ last_success(const json_t *fencing, const struct call *call)
             (!mu_field_text_equals(one, "action", "on") ||
              (call->what == 'H' && mu_field_text(one, "client"))) &&
             mu_field_text_equals(one, "state", "done") &&
-            (!found || mu_field_time_or(one, "ended", 0) >= mu_field_time_or(found, "ended", 0))) {
+            (!found || is_later(one, found))) {
             found = one;
         }
     }
