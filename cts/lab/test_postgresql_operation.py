@@ -133,7 +133,9 @@ class Failures(QuorumTest):
         try:
             self.lab.wait(lambda: self.database.find_primary() in self.standbys, "a failover")
             self.await_attribute(old, "replication-problem", "storage completes no flush")
-            self.assertIn("storage hangs", self.good("history", "--format", "json"))
+            # The monitor fails, unless the lowered score has already moved the primary.
+            self.lab.wait(lambda: "storage completes no flush" in str(self.status()["problems"]),
+                          "the status names the cause")
         finally:
             delay_flushes(self.lab, old, 0)
 
