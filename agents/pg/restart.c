@@ -151,7 +151,11 @@ mu_pg_restart_update(struct mu_pg_agent *agent, const char *error)
     }
     restart.waiting_ms = restart.waiting_ms ? restart.waiting_ms : now_ms;
     next = mu_pg_turn_decide(&agent->facts, &agent->names, now_ms - restart.waiting_ms);
-    if (next == turn || !turn_publish(agent, next, NULL) || next != MU_PG_TURN_RUNNING) {
+    if (next == turn || !turn_publish(agent, next, NULL)) {
+        return false;
+    }
+    restart.waiting_ms = 0; /* The next request can arrive before the next round. */
+    if (next != MU_PG_TURN_RUNNING) {
         return false;
     }
     restart.was_deferred = turn == MU_PG_TURN_DEFERRED;
