@@ -377,7 +377,7 @@ is_in_view(const struct mu_body_view *view, uint32_t id)
     return MU_ANY(member, view->members, view->members_count, member->node_id == id);
 }
 
-/* Quorum can return through nodes without a daemon, so that nobody reports the memberships that a
+/* Quorum can return through nodes without a daemon, so that no node reports the memberships that a
  * cut-off state has missed. A down node in the ring has booted since, and can have been in one. */
 static void
 silent_nodes_list(struct mu_core *core, struct mu_body_view *view)

@@ -420,8 +420,6 @@ returning_nodes_add(struct mu_apply *apply, const struct mu_state_proposal *prop
     }
 }
 
-/* Nodes that arrive together with resources can be those of an earlier cluster, and still run
- * them: startup-fencing applies. A node that is added by itself is new, as a new voter is. */
 /* Its bans no longer prove what the lost 'node' does not run; see is_ban_proof() in safety.c. */
 static void
 bans_doubt(const struct mu_state *state, struct mu_state_node *node)
@@ -477,6 +475,8 @@ mu_apply_remote_compare_bans(struct mu_apply *apply, const char *const *former)
     }
 }
 
+/* Nodes that arrive together with resources can be those of an earlier cluster, and still run
+ * them: startup-fencing applies. A node that is added by itself is new, as a new voter is. */
 void
 mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *former,
                        const struct mu_state_proposal *proposal)
