@@ -284,6 +284,12 @@ mu_pg_summary_make(const struct mu_pg_summary_context *context, const struct mu_
     } else {
         standby_summarize(context, facts, &summary);
     }
+    /* The server can be started by hand, and the maintenance ended, before the next observation. A
+     * withdrawn score would then have a healthy primary demoted. */
+    if (!facts->cluster.is_managed && mu_pg_policy_is_authorized(facts) &&
+        mu_pg_policy_find_obstacle(facts) == MU_PG_EXITED) {
+        summary.score = MU_PG_SCORE_PRIMARY;
+    }
     if (facts->server.is_disk_full) {
         summary.problem = mu_text_make(
             context->arena, "the file system of %s is full; free some space", context->pgdata);

@@ -434,8 +434,13 @@ class BadInput(PostgresqlTest):
 
     def test_a_primary_that_is_restarted_by_hand_stays(self):
         self.good("resource", "maintenance", CLONE, "on", "--wait")
+        self.as_postgres(self.primary, "pg_ctl -s stop")
+        self.await_attribute(self.primary, "replication-state", "failed")
+        # The maintenance ends before the supervisor has seen the new server.
+        self.lab.shell(self.primary, "pkill -STOP -x muster-postgres")
         before = self.as_postgres(self.primary, "pg_ctl -s -l /dev/null restart; head -1 $PGDATA/postmaster.pid")
         self.good("resource", "maintenance", CLONE, "off", "--wait")
+        self.lab.shell(self.primary, "pkill -CONT -x muster-postgres")
         self.good("resource", "refresh", "--wait")
         self.recover()
         self.assertEqual(self.as_postgres(self.primary, "head -1 $PGDATA/postmaster.pid"), before)
