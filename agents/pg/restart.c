@@ -24,10 +24,9 @@ turn_publish(struct mu_pg_agent *agent, enum mu_pg_turn turn, const char *cause)
 }
 
 static enum mu_pg_turn
-turn_get(const struct mu_pg_agent *agent)
+turn_get(const struct mu_pg_agent *agent, const struct mu_pg_cluster_facts *cluster)
 {
-    return agent->facts.self ? agent->view.turns[__builtin_ctzll(agent->facts.self)]
-                             : MU_PG_TURN_NONE;
+    return agent->facts.self ? cluster->turns[__builtin_ctzll(agent->facts.self)] : MU_PG_TURN_NONE;
 }
 
 static bool
@@ -134,7 +133,9 @@ result_publish(struct mu_pg_agent *agent, const char *error)
 bool
 mu_pg_restart_update(struct mu_pg_agent *agent, const char *error)
 {
-    const enum mu_pg_turn turn = turn_get(agent);
+    /* The view can be newer than the facts. A request from it would be cancelled because of the
+     * other nodes' results of the previous restart. */
+    const enum mu_pg_turn turn = turn_get(agent, &agent->facts.cluster);
     const int64_t now_ms = mu_clock_now().ms;
     enum mu_pg_turn next;
 
@@ -171,9 +172,9 @@ mu_pg_restart_update(struct mu_pg_agent *agent, const char *error)
 void
 mu_pg_restart_abandon(struct mu_pg_agent *agent, const char *cause)
 {
-    if (mu_pg_turn_is_pending(turn_get(agent))) {
+    if (mu_pg_turn_is_pending(turn_get(agent, &agent->view))) {
         (void)turn_publish(agent, MU_PG_TURN_FAILED, cause);
-    } else if (turn_get(agent) == MU_PG_TURN_IDLE) {
+    } else if (turn_get(agent, &agent->view) == MU_PG_TURN_IDLE) {
         (void)mu_pg_cluster_set(agent, "replication-restart", NULL);
     }
 }
