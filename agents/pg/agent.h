@@ -12,13 +12,13 @@
 #include <libpq-fe.h>
 #include <poll.h>
 
-#include "agents/pg/backlog.h"
 #include "agents/pg/conf.h"
+#include "agents/pg/core/backlog.h"
+#include "agents/pg/core/peers.h"
+#include "agents/pg/core/request.h"
+#include "agents/pg/core/summary.h"
+#include "agents/pg/core/syntax.h"
 #include "agents/pg/params.h"
-#include "agents/pg/peers.h"
-#include "agents/pg/request.h"
-#include "agents/pg/summary.h"
-#include "agents/pg/syntax.h"
 #include "muster/client.h"
 #include "sys/clock.h"
 #include "sys/spawn.h"

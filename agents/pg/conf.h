@@ -8,7 +8,7 @@
  * Invariant: comments, spacing, the agent's own settings and the files named *.local.conf make no
  * difference between two nodes. */
 
-#include "agents/pg/syntax.h"
+#include "agents/pg/core/syntax.h"
 #include "base/vec.h"
 
 #define MU_PG_AUTO_FILE "postgresql.auto.conf"

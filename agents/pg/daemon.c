@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "agents/pg/agent.h"
-#include "agents/pg/quorum.h"
-#include "agents/pg/turn.h"
+#include "agents/pg/core/quorum.h"
+#include "agents/pg/core/turn.h"
 #include "base/value.h"
 #include "doc/doc.h"
 

@@ -4,7 +4,7 @@
 
 /* Params: the parameters of ocf:muster:postgresql, from the environment, and its metadata. */
 
-#include "agents/pg/policy.h"
+#include "agents/pg/core/policy.h"
 #include "base/errbuf.h"
 
 /* An unset text is empty. */

@@ -3,7 +3,7 @@
  * so the primary keeps its address, timeline, slots and unlogged tables. */
 
 #include "agents/pg/agent.h"
-#include "agents/pg/turn.h"
+#include "agents/pg/core/turn.h"
 #include "base/array.h"
 
 enum { PREPARE_MS = 30000, SERVER_MS = 300000, LEAVE_MS = 2000, POLL_MS = 5 };

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "agents/pg/agent.h"
-#include "agents/pg/turn.h"
+#include "agents/pg/core/turn.h"
 
 enum {
     PAUSE_MIN_MS = 10,

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "agents/pg/syntax.h"
+#include "agents/pg/core/syntax.h"
 
 /* Returns whether there is no database, tablespace, table or large object of a user. */
 static inline bool

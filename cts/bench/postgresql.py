@@ -45,7 +45,7 @@ TIMERS = {"patroni": {"ttl": 30, "loop_wait": 10, "retry_timeout": 10},
           "patroni-ttl20": {"ttl": 20, "loop_wait": 1, "retry_timeout": 3},
           "patroni-ttl5": {"ttl": 5, "loop_wait": 1, "retry_timeout": 2}}
 SYSTEMS = (*TIMERS, "muster")
-TOKEN_MS = 1200  # Of the default profile on three nodes (lib/model/token_profile.c).
+TOKEN_MS = 1200  # Of the default profile on three nodes (lib/ring/token_profile.c).
 EVENTS = ("switchover", "backlog", "setting", "power cut")
 SCALE = 70
 PGBENCH = f"PGDATABASE=app {BINDIR}/pgbench -n -U app"

@@ -20,8 +20,8 @@
 #include "cts/unit/balance_world.h"
 #include "drill/evaluate.h"
 #include "drill/json.h"
+#include "health/hold_time.h"
 #include "model/health_check.h"
-#include "model/hold_time.h"
 #include "model/remote_salt.h"
 #include "replica/job_context.h"
 

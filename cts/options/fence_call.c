@@ -8,11 +8,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "acl/acl.h"
 #include "base/text.h"
 #include "daemon/exec/agent_fence.h"
 #include "daemon/exec/exec.h"
 #include "doc/doc.h"
-#include "model/acl.h"
 #include "model/config.h"
 #include "model/device.h"
 #include "model/fence_caps.h"

@@ -15,8 +15,8 @@ from pathlib import Path
 sys.path[:0] = [str(Path(__file__).resolve().parents[1] / name) for name in ("sim", "guard")]
 from mutants import STEP_S, Edit, Mutant, main
 
-POLICY = "agents/pg/policy.c"
-QUORUM = "agents/pg/quorum.c"
+POLICY = "agents/pg/core/policy.c"
+QUORUM = "agents/pg/core/quorum.c"
 UNSAFE = "(lost|overwritten|corrupt|alone)"
 BATCH = 100
 

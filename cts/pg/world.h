@@ -2,13 +2,13 @@
 #ifndef MU_CTS_PG_WORLD_H
 #define MU_CTS_PG_WORLD_H
 
-/* World: a model of PostgreSQL and of the cluster around the real agents/pg/policy.c.
+/* World: a model of PostgreSQL and of the cluster around the real agents/pg/core/policy.c.
  *
  * A run depends only on its seed. The model knows which WAL each node really has; the policy sees
  * only positions and timeline numbers. cts/pg/README lists the invariants and the assumptions. */
 
-#include "agents/pg/quorum.h"
-#include "agents/pg/syntax.h"
+#include "agents/pg/core/quorum.h"
+#include "agents/pg/core/syntax.h"
 #include "base/prng.h"
 
 enum { NODES_MAX = 4, ENTRIES_MAX = 4096, COMMITS_MAX = 64, SYSTEM_ID = 7 };

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cts/sim/sim.h"
-#include "model/zone.h"
+#include "zone/zone.h"
 
 void
 mu_sim_alert_init(struct mu_sim *sim)

@@ -14,32 +14,41 @@ complain() {
     status=1
 }
 
-for layer in base doc wire guard load model sched explain whatif job remote replica alert node show api \
-    procedure review drill recording crm adopt; do
-    [ -d "lib/$layer" ] || continue
+for directory in lib/*/; do
+    layer=$(basename "$directory")
     case $layer in
+    sys | client) continue ;;
     base) known='base' ;;
     doc) known='base doc' ;;
     wire) known='base wire' ;;
     guard) known='base wire guard' ;;
     load) known='base wire load' ;;
-    model) known='base doc model' ;;
-    adopt) known='base doc model adopt' ;;
-    sched) known='base model sched' ;;
+    zone) known='zone' ;;
+    model) known='base doc zone model' ;;
+    ring) known='base model ring' ;;
+    health) known='base model health' ;;
+    cib) known='base doc model cib' ;;
+    acl) known='base doc model cib acl' ;;
+    adopt) known='base doc model cib adopt' ;;
+    sched) known='base model cib sched' ;;
     explain) known='base model sched explain' ;;
-    whatif) known='base wire guard model sched explain whatif' ;;
-    crm) known='base load wire guard doc model job crm' ;;
-    job) known='base load wire model job' ;;
-    remote) known='base load wire model job remote' ;;
-    replica) known='base load guard doc wire model sched job replica' ;;
-    procedure) known='base load wire model sched explain whatif crm job replica procedure' ;;
+    whatif) known='base wire guard model cib ring sched explain whatif' ;;
+    crm) known='base load wire guard doc model zone cib acl ring job crm' ;;
+    job) known='base load wire model zone job' ;;
+    remote) known='base load wire model ring job remote' ;;
+    replica) known='base load guard doc wire model cib acl ring health sched job replica' ;;
+    procedure) known='base load wire model acl health sched explain whatif crm job replica procedure' ;;
     review) known='base load wire guard doc model sched explain whatif job crm replica procedure review' ;;
     drill) known='base model sched explain replica drill' ;;
     alert) known='base guard doc wire model replica alert' ;;
-    node) known='base load guard doc wire model sched job remote replica node' ;;
-    show) known='base load guard doc wire model sched explain whatif job replica procedure alert node show' ;;
+    node) known='base load guard doc wire model zone ring health sched job remote replica node' ;;
+    show) known='base load guard doc wire model cib acl health sched explain whatif job replica procedure alert node show' ;;
     recording) known='base doc wire model explain job replica node show recording' ;;
-    api) known='base load guard doc wire model job remote replica procedure review node show recording api' ;;
+    api) known='base load guard doc wire model acl job remote replica procedure review node show recording api' ;;
+    *)
+        complain "lib/$layer: has no include rule; add one to $0"
+        continue
+        ;;
     esac
     for file in $(find "lib/$layer" -name '*.[ch]' -o -name '*.def' | sort); do
         # shellcheck disable=SC2013  # names of headers hold no blanks
@@ -104,4 +113,10 @@ if grep -rnE --include='*.[ch]' '^# *include *"daemon/' daemon/web | grep -v '"d
 fi
 forbid tools lib daemon agents
 forbid 'replica|node|show|recording' lib/sys lib/client daemon/exec daemon/web
+forbid 'sys|client' agents/pg/core
+forbid agents/pg/setup agents/pg/*.[ch] agents/pg/core
+if grep -rnE '^# *include *"agents/pg/[a-z_]*\.h' agents/pg/core >&2 ||
+    grep -rnF '"agents/pg/agent.h"' agents/pg/setup >&2; then
+    complain "agents/pg: neither core nor setup may depend on the agent"
+fi
 exit $status

@@ -13,8 +13,9 @@ here=${srcdir:-.}/cts/tidy
 status=0
 seen=no
 
-for layer in base doc wire guard load model sched explain whatif job remote replica alert node show api \
-    procedure drill recording crm adopt; do
+for directory in lib/*/; do
+    layer=$(basename "$directory")
+    case $layer in sys | client) continue ;; esac
     objects=$(find "lib/$layer" -name '*.o' 2>/dev/null | sort)
     [ -n "$objects" ] || continue
     # shellcheck disable=SC2086  # one word per object is meant

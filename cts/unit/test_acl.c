@@ -6,11 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "acl/acl.h"
+#include "acl/acl_partial.h"
+#include "acl/acl_root.h"
+#include "acl/acl_summary.h"
 #include "base/text.h"
-#include "model/acl.h"
-#include "model/acl_partial.h"
-#include "model/acl_root.h"
-#include "model/acl_summary.h"
 #include "model/secret.h"
 
 #define CIB(enabled, resources, roles) \

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "base/array.h"
-#include "model/address_damper.h"
+#include "health/address_damper.h"
 
 static struct mu_address_damper damper;
 

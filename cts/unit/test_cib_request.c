@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "model/cib_access.h"
-#include "model/cib_request.h"
-#include "model/cib_schema.h"
-#include "model/cib_upgrade.h"
+#include "acl/cib_access.h"
+#include "cib/cib_request.h"
+#include "cib/cib_schema.h"
+#include "cib/cib_upgrade.h"
 
 #define WEB "<primitive id='web' class='lsb' type='x'/>"
 

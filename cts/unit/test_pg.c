@@ -5,13 +5,13 @@
 #include <check.h>
 #include <stdlib.h>
 
-#include "agents/pg/backlog.h"
-#include "agents/pg/peers.h"
-#include "agents/pg/quorum.h"
-#include "agents/pg/request.h"
-#include "agents/pg/summary.h"
-#include "agents/pg/syntax.h"
-#include "agents/pg/turn.h"
+#include "agents/pg/core/backlog.h"
+#include "agents/pg/core/peers.h"
+#include "agents/pg/core/quorum.h"
+#include "agents/pg/core/request.h"
+#include "agents/pg/core/summary.h"
+#include "agents/pg/core/syntax.h"
+#include "agents/pg/core/turn.h"
 
 static struct mu_arena arena;
 static struct mu_pg_names names;

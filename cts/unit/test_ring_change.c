@@ -8,7 +8,7 @@
 
 #include "base/array.h"
 #include "base/text.h"
-#include "model/ring_change.h"
+#include "ring/ring_change.h"
 
 enum {
     NODES = 3,

@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "model/invite.h"
-#include "model/ringconf.h"
+#include "ring/invite.h"
+#include "ring/ringconf.h"
 
 static struct mu_arena arena;
 static struct mu_errbuf err;

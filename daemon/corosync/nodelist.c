@@ -16,7 +16,7 @@
 #include "base/field.h"
 #include "base/text.h"
 #include "daemon/corosync/ring_files.h"
-#include "model/ringconf.h"
+#include "ring/ringconf.h"
 #include "sys/file_io.h"
 #include "sys/self_destroy.h"
 

@@ -11,7 +11,7 @@
 
 #include "base/attr.h"
 
-/* Returns the token profile in corosync.conf (model/token_profile.h) on the heap, or null. */
+/* Returns the token profile in corosync.conf (ring/token_profile.h) on the heap, or null. */
 char *mu_nodelist_read_token_profile(void);
 
 /* Applies 'json', the argument of the query NODELIST, on the node 'name'. Returns the

@@ -2,7 +2,7 @@
 #ifndef MU_DAEMON_COROSYNC_RING_ADMIN_H
 #define MU_DAEMON_COROSYNC_RING_ADMIN_H
 
-/* Ring admin: answers the node query COROSYNC, which performs a step of model/ring_change.h.
+/* Ring admin: answers the node query COROSYNC, which performs a step of ring/ring_change.h.
  *
  * The query is a JSON object. Its "action" is one of:
  *   observe   reply with the report of ring_files.h, a "fault" for each link, the IDs of

@@ -16,7 +16,7 @@
 #include "base/field.h"
 #include "base/limits.h"
 #include "guard/packet.h"
-#include "model/ring_change.h"
+#include "ring/ring_change.h"
 #include "sys/atomic_file.h"
 #include "sys/file_io.h"
 

@@ -14,7 +14,7 @@
 #include <jansson.h>
 
 #include "base/span.h"
-#include "model/ringconf.h"
+#include "ring/ringconf.h"
 
 #define MU_RING_FILES_CONF "/etc/corosync/corosync.conf"
 

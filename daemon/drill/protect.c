@@ -16,7 +16,7 @@
 #include "daemon/exec/agent_unit.h"
 #include "model/health_check.h"
 #include "model/names.h"
-#include "model/ringconf.h"
+#include "ring/ringconf.h"
 #include "sys/clock.h"
 #include "sys/file_io.h"
 #include "sys/neighbor.h"

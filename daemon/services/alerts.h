@@ -16,9 +16,9 @@
 #include "base/attr.h"
 #include "base/errbuf.h"
 #include "daemon/exec/exec.h"
-#include "model/zone.h"
 #include "node/core.h"
 #include "sys/loop.h"
+#include "zone/zone.h"
 
 struct mu_alerts;
 

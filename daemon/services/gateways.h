@@ -7,7 +7,7 @@
  * Invariants: the addresses of one interface and gateway share the requests. Requests are counted,
  * not seconds, so a daemon that was stalled reports no loss. */
 
-#include "model/address_damper.h"
+#include "health/address_damper.h"
 #include "sys/netlink.h"
 
 struct mu_gateway;

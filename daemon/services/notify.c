@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <systemd/sd-daemon.h>
 
-#include "model/pause.h"
+#include "ring/pause.h"
 #include "sys/clock.h"
 
 static void

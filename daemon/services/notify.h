@@ -34,7 +34,7 @@ void mu_notify_status(struct mu_notify *notify, const char *format, ...);
 void mu_notify_stopping(struct mu_notify *notify);
 /* Feeds systemd's watchdog from now on, or starves it. */
 void mu_notify_feed(struct mu_notify *notify, bool is_fed);
-/* Adapts WatchdogSec to the pause of model/pause.h, unless a drop-in has changed it. */
+/* Adapts WatchdogSec to the pause of ring/pause.h, unless a drop-in has changed it. */
 void mu_notify_set_pause(struct mu_notify *notify, int64_t pause_ms);
 
 #endif /* MU_DAEMON_SERVICES_NOTIFY_H */

@@ -9,7 +9,7 @@
 #include <sys/reboot.h>
 #include <unistd.h>
 
-#include "model/pause.h"
+#include "ring/pause.h"
 #include "sys/clock.h"
 #include "sys/log.h"
 #include "sys/machine.h"

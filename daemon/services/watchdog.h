@@ -35,7 +35,7 @@ void mu_watchdog_init(struct mu_watchdog *watchdog, struct mu_loop *loop, const 
  * sentence. */
 MU_NODISCARD int mu_watchdog_open(struct mu_watchdog *watchdog, struct mu_errbuf *err);
 
-/* Adapts the timeout to the pause of model/pause.h. */
+/* Adapts the timeout to the pause of ring/pause.h. */
 void mu_watchdog_set_pause(struct mu_watchdog *watchdog, int64_t pause_ms);
 
 /* Returns the longest pause that the device allows; 0 if it is not open. */

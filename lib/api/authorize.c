@@ -4,6 +4,9 @@
 #include <errno.h>
 #include <string.h>
 
+#include "acl/acl_effective.h"
+#include "acl/acl_override.h"
+#include "acl/acl_root.h"
 #include "api/authorize_remote.h"
 #include "api/node_query.h"
 #include "api/request.h"
@@ -14,9 +17,6 @@
 #include "base/value.h"
 #include "doc/doc_patch.h"
 #include "doc/doc_path.h"
-#include "model/acl_effective.h"
-#include "model/acl_override.h"
-#include "model/acl_root.h"
 #include "replica/feature.h"
 #include "show/show.h"
 

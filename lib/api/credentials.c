@@ -3,8 +3,8 @@
 
 #include <string.h>
 
+#include "acl/acl.h"
 #include "base/text.h"
-#include "model/acl.h"
 
 void
 mu_credentials_make_remote(const char *node, const struct mu_api_frame *ask,

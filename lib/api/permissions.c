@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "api/permissions.h"
 
+#include "acl/acl_override.h"
 #include "base/index.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "doc/doc_child.h"
 #include "doc/doc_query.h"
-#include "model/acl_override.h"
 #include "model/names.h"
 
 /* Each permission, and the request without which it is of no use. */

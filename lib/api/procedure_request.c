@@ -3,9 +3,9 @@
 
 #include <errno.h>
 
+#include "acl/acl_override.h"
 #include "api/drill_field.h"
 #include "base/field.h"
-#include "model/acl_override.h"
 #include "procedure/drain_director.h"
 #include "procedure/drill_override.h"
 #include "procedure/drill_step.h"

@@ -4,12 +4,12 @@
 #include <errno.h>
 #include <string.h>
 
+#include "acl/acl_root.h"
+#include "acl/acl_summary.h"
 #include "base/text.h"
 #include "crm/acl_paths.h"
 #include "doc/doc_path.h"
 #include "doc/doc_pattern.h"
-#include "model/acl_root.h"
-#include "model/acl_summary.h"
 #include "model/names.h"
 
 static bool

@@ -10,7 +10,7 @@
  *
  * Invariant: a configuration without a promotable clone has no data records. */
 
-#include "model/writers.h"
+#include "cib/writers.h"
 
 /* The promotable clones and bundles of a configuration. */
 typedef MU_VEC(const struct mu_doc_element *) mu_data_record_clones;

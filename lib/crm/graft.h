@@ -2,13 +2,13 @@
 #ifndef MU_CRM_GRAFT_H
 #define MU_CRM_GRAFT_H
 
-/* Copies entries (model/cib_entry.h) from one configuration into another, with the sets, nodes
+/* Copies entries (cib/cib_entry.h) from one configuration into another, with the sets, nodes
  * and sections that contain them.
  *
  * Invariant: XML ids stay unique. A copy keeps its ids, by which agents and commands find it. */
 
+#include "cib/cib_entry.h"
 #include "crm/workspace.h"
-#include "model/cib_entry.h"
 
 struct mu_graft {
     struct mu_workspace *workspace;       /* The configuration that is changed. */

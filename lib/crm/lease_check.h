@@ -9,7 +9,7 @@
 
 #include "crm/report.h"
 #include "model/config.h"
-#include "model/ringconf.h"
+#include "ring/ringconf.h"
 
 /* Reports errors and warnings about the lease device that is resource 'index'. */
 void mu_lease_check_device(const struct mu_config *config, uint32_t index, int64_t now_ms,

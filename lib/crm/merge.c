@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <string.h>
 
-#include "model/cib_request.h"
+#include "cib/cib_request.h"
 
 /* The three states of one element; those that do not exist are null. */
 struct sides {

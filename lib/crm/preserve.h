@@ -8,7 +8,7 @@
  * Invariant: if the proposal differs from the current configuration only in preserved entries,
  * it becomes the current configuration. */
 
-#include "model/writers.h"
+#include "cib/writers.h"
 
 /* What the proposal may change besides declarations. Each scope includes those before it. */
 enum mu_preserve_scope {

@@ -16,7 +16,7 @@
 #include "base/attr.h"
 #include "crm/report.h"
 #include "doc/doc.h"
-#include "model/zone_database.h"
+#include "zone/zone_database.h"
 
 struct mu_verify_parameter {
     const char *name;

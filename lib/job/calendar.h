@@ -17,7 +17,7 @@
 
 #include "base/attr.h"
 #include "base/errbuf.h"
-#include "model/zone.h"
+#include "zone/zone.h"
 
 enum {
     MU_CALENDAR_YEAR_MIN = 1970,

@@ -4,13 +4,13 @@
 
 /* Due: finds the due times of a calendar expression in a named time zone.
  *
- * The table of a zone (model/zone.h) covers only a few years. This module asks the caller
+ * The table of a zone (zone/zone.h) covers only a few years. This module asks the caller
  * for the table around each time that it examines.
  *
  * Invariant: the due times of an expression do not depend on when they are asked for. */
 
 #include "job/calendar.h"
-#include "model/zone_database.h"
+#include "zone/zone_database.h"
 
 enum { MU_DUE_ZONE_SIZE = 64 };
 

@@ -9,7 +9,7 @@
  * that occurs twice is the first, and one that is skipped is the time of the clock change. */
 
 #include "base/attr.h"
-#include "model/zone_database.h"
+#include "zone/zone_database.h"
 
 enum mu_user_time_kind {
     MU_USER_TIME_PAST,  /* A duration counts backward, and a time of day is the latest one. */

@@ -24,7 +24,7 @@
 #include "base/index.h"
 #include "base/pair.h"
 #include "model/rule.h"
-#include "model/zone.h"
+#include "zone/zone.h"
 
 #define MU_CONFIG_NONE UINT32_MAX /* "No such thing" for every index here. */
 

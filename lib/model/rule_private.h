@@ -8,7 +8,7 @@
 
 #include "base/arena.h"
 #include "model/rule.h"
-#include "model/zone.h"
+#include "zone/zone.h"
 
 enum mu_rule_type {
     MU_RULE_NEVER, /* An invalid expression: false. */

@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "base/arena.h"
-#include "model/zone.h"
+#include "zone/zone.h"
 
 /* Returns 'wall_ms' (milliseconds since 1970) in 'format', on 'arena'. */
 const char *mu_time_format_custom(struct mu_arena *arena, const char *format, int64_t wall_ms,

@@ -21,7 +21,7 @@
 #include "load/load.h"
 #include "model/exec_request.h"
 #include "model/op.h"
-#include "model/zone.h"
+#include "zone/zone.h"
 #include "node/site.h"
 #include "node/link_io.h"
 #include "replica/request.h"

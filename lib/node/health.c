@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/panic.h"
+#include "health/health_policy.h"
 #include "model/failure_mark.h"
-#include "model/health_policy.h"
 #include "model/lookup.h"
 #include "model/secret.h"
 #include "model/status_edit.h"

@@ -7,7 +7,7 @@
  * A check runs while a start waits for it, and while the instance has a recurring monitor. It adds
  * nothing to the replicated state: its verdict becomes the result of that start, or of the most
  * frequent monitor. A failure is MU_RC_HEALTH_CHECK; a check that cannot be run, is slow, fails
- * within its grace period or is endured (model/health_policy.h) is OCF's "degraded".
+ * within its grace period or is endured (health/health_policy.h) is OCF's "degraded".
  *
  * Invariants: a verdict replaces only a success of the agent, and never the result of a probe.
  * Only the agent's monitor reports a success. */

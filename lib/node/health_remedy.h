@@ -7,7 +7,7 @@
  *
  * Invariant: a resource endures no failure if it has no failure-backoff, or is promotable. */
 
-#include "model/health_policy.h"
+#include "health/health_policy.h"
 #include "node/core.h"
 
 enum mu_health_stage {

@@ -7,11 +7,11 @@
 
 #include "base/text.h"
 #include "model/lease.h"
-#include "model/pause.h"
-#include "model/remote_lease.h"
 #include "node/core_private.h"
 #include "node/work.h"
 #include "replica/safety.h"
+#include "ring/pause.h"
+#include "ring/remote_lease.h"
 
 /* The first BEAT frames that may hasten a grant: the watchdog is opened, then the node armed. */
 static const uint32_t HASTE_COUNT_MAX = 4;

@@ -4,11 +4,11 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "health/health_policy.h"
+#include "health/health_target.h"
+#include "health/outside_mark.h"
 #include "model/address_link.h"
-#include "model/health_policy.h"
-#include "model/health_target.h"
 #include "model/lookup.h"
-#include "model/outside_mark.h"
 #include "model/secret.h"
 #include "node/core_private.h"
 #include "replica/evidence.h"

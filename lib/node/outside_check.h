@@ -5,9 +5,9 @@
 /* Outside check: repeats a health check that connects to a cluster address or a host name on one
  * other member, the observer, because the check of the address's holder never crosses the network.
  *
- * Invariants: the only outcomes are transient attributes (model/outside_mark.h). The observer has a
- * finding only if the check fails while the service is managed, settled and healthy on the holder.
- * No command is run.
+ * Invariants: the only outcomes are transient attributes (health/outside_mark.h). The observer has
+ * a finding only if the check fails while the service is managed, settled and healthy on the
+ * holder. No command is run.
  */
 
 #include "node/agents.h"

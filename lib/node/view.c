@@ -12,7 +12,7 @@
 
 #include "base/array.h"
 #include "base/panic.h"
-#include "model/pause.h"
+#include "ring/pause.h"
 #include "node/core_private.h"
 #include "node/provisional.h"
 #include "replica/fence.h"

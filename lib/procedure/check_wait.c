@@ -2,8 +2,8 @@
 #include "procedure/check_wait.h"
 
 #include "base/text.h"
+#include "health/hold_time.h"
 #include "model/health_check.h"
-#include "model/hold_time.h"
 #include "replica/state.h"
 
 enum { REPORT_MS = 1000, CLOCK_SLACK_MS = 60000 };

@@ -4,7 +4,7 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "base/vec.h"
-#include "model/hold_time.h"
+#include "health/hold_time.h"
 #include "procedure/check_wait.h"
 #include "procedure/drill_override.h"
 #include "procedure/tolerance.h"

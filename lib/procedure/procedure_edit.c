@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "procedure/procedure_edit.h"
 
+#include "acl/acl_effective.h"
+#include "acl/acl_override.h"
+#include "acl/acl_root.h"
 #include "base/text.h"
 #include "base/time.h"
-#include "model/acl_effective.h"
-#include "model/acl_override.h"
-#include "model/acl_root.h"
 
 const char *
 mu_procedure_edit_format_date(struct mu_arena *arena, int64_t wall_ms)

@@ -7,8 +7,8 @@
  * Invariant: a restricted user's change is authorized against the configuration that it replaces.
  */
 
+#include "acl/acl.h"
 #include "crm/edit.h"
-#include "model/acl.h"
 #include "replica/request.h"
 #include "replica/state.h"
 

@@ -105,7 +105,7 @@ struct mu_link_beat {
     /* Each direction has its own field at this place of the frame. */
     union {
         uint64_t received_count; /* R: the BEAT frames that it has read on this link. */
-        uint64_t pause_ms;       /* E: see model/pause.h. Release 0.4 sends 0, and ignores it. */
+        uint64_t pause_ms;       /* E: see ring/pause.h. Release 0.4 sends 0, and ignores it. */
     };
     const char *fault; /* R: why the wanted terms are not in force; or empty. */
     bool has_watchdog; /* R: it has tried to open its watchdog. */

@@ -6,7 +6,7 @@
  * works. If the watchdog fails under work, this daemon still enforces the lease, because the
  * cluster might not have received that report. */
 
-#include "model/remote_lease.h"
+#include "ring/remote_lease.h"
 #include "base/text.h"
 #include "remote/remote_private.h"
 

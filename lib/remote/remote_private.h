@@ -64,7 +64,7 @@ struct mu_remote_operations {
 };
 
 struct mu_remote_lease {
-    int64_t pause_ms;               /* See model/pause.h. */
+    int64_t pause_ms;               /* See ring/pause.h. */
     int64_t wanted_ms;              /* The watchdog timeout in the newest grant, or 0. */
     struct mu_remote_memory memory; /* The node is armed if it has terms. */
     uint64_t beats_count;

@@ -9,7 +9,6 @@
 #include "model/lease.h"
 #include "model/lookup.h"
 #include "model/names.h"
-#include "model/remote_lease.h"
 #include "replica/apply_link.h"
 #include "replica/earlier.h"
 #include "replica/fence.h"
@@ -17,6 +16,7 @@
 #include "replica/removed.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
+#include "ring/remote_lease.h"
 
 static const int64_t WATCHDOG_MS_MAX = 3600000;
 static const int64_t AFTER_FENCING_MS = 1000;

@@ -8,7 +8,7 @@
 #include "base/array.h"
 #include "base/panic.h"
 #include "base/text.h"
-#include "model/acl.h"
+#include "acl/acl.h"
 #include "model/failcount.h"
 #include "replica/apply.h"
 #include "replica/drained_role.h"

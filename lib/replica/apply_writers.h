@@ -2,7 +2,7 @@
 #ifndef MU_REPLICA_APPLY_WRITERS_H
 #define MU_REPLICA_APPLY_WRITERS_H
 
-/* Keeps the table of writers (model/writers.h) in step with the configuration.
+/* Keeps the table of writers (cib/writers.h) in step with the configuration.
  *
  * Invariant: the table is proposed, stored and committed together with its configuration.
  * Below MU_FEATURE_WRITERS, no writer is tracked. */

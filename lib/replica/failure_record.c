@@ -3,7 +3,7 @@
 
 #include "base/value.h"
 #include "base/vec.h"
-#include "model/hold_time.h"
+#include "health/hold_time.h"
 #include "model/lookup.h"
 #include "model/stateless.h"
 #include "replica/former_params.h"

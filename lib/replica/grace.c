@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "replica/grace.h"
 
-#include "model/pause.h"
 #include "replica/feature.h"
+#include "ring/pause.h"
 
 /* Quorum can be lost for so long while Corosync drops a dead node. That failover must not wait. */
 static const int64_t TRANSIENT_MS = 3000;

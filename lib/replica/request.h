@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "base/span.h"
-#include "model/writers.h"
+#include "cib/writers.h"
 
 enum mu_request_type {
     MU_REQUEST_CONFIG,     /* Replace the configuration by 'xml'. */

@@ -23,7 +23,7 @@
 #include "base/attr.h"
 #include "base/errbuf.h"
 #include "base/span.h"
-#include "model/writers.h"
+#include "cib/writers.h"
 #include "wire/archive.h"
 
 struct mu_state;

@@ -446,7 +446,7 @@ struct mu_state {
     int64_t time_ms;          /* Cluster time: moves with TICK only. */
     int64_t wall_ms;          /* Wall clock of the newest TICK or VIEW. */
     int64_t quorate_since_ms; /* Cluster time since when quorate. */
-    uint32_t pause_ms;        /* The coordinator's token timeout, or 0; see model/pause.h. */
+    uint32_t pause_ms;        /* The coordinator's token timeout, or 0; see ring/pause.h. */
     struct mu_zone zone;      /* The coordinator's. */
 
     /* The configuration: content, and its place in the history. */

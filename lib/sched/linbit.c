@@ -4,7 +4,7 @@
 #include "base/array.h"
 #include "base/scan.h"
 #include "base/text.h"
-#include "model/hook.h"
+#include "cib/hook.h"
 #include "model/rule.h"
 
 /* The positions in the parameter adjust_master_score. */

@@ -10,7 +10,7 @@
  * Invariant: every element that is omitted has a counterpart with the same id, the same free text
  * and the same access. */
 
-#include "model/acl.h"
+#include "acl/acl.h"
 #include "model/cib_status.h"
 
 /* The elements of a history, and those around it. */

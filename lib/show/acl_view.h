@@ -12,10 +12,10 @@
 
 #include <jansson.h>
 
+#include "acl/acl.h"
 #include "base/index.h"
 #include "base/vec.h"
 #include "doc/doc.h"
-#include "model/acl.h"
 #include "model/secret.h"
 #include "replica/request.h"
 #include "replica/state.h"

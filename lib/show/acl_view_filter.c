@@ -5,15 +5,15 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "acl/acl_partial.h"
 #include "base/field.h"
 #include "base/text.h"
 #include "base/vec.h"
-#include "model/acl_partial.h"
+#include "health/outside_mark.h"
 #include "model/address_link.h"
 #include "model/drain_mark.h"
 #include "model/failure_mark.h"
 #include "model/names.h"
-#include "model/outside_mark.h"
 #include "model/replication_mark.h"
 #include "model/update_mark.h"
 #include "show/acl_history.h"

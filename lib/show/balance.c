@@ -6,7 +6,7 @@
 #include "base/field.h"
 #include "base/text.h"
 #include "base/time.h"
-#include "model/writers.h"
+#include "cib/writers.h"
 #include "procedure/balance_needs.h"
 
 static struct mu_balance_end

@@ -2,9 +2,9 @@
 #include "show/check_problems.h"
 
 #include "base/value.h"
+#include "health/outside_mark.h"
 #include "model/health_check.h"
 #include "model/lookup.h"
-#include "model/outside_mark.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/job_context.h"

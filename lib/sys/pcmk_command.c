@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 
 #include "base/text.h"
-#include "model/hook.h"
+#include "cib/hook.h"
 #include "model/names.h"
 
 enum { PATH_SIZE = 512, LINE_SIZE = 1024, LINES_COUNT_MAX = 20000 };

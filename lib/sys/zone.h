@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "model/zone_database.h"
+#include "zone/zone_database.h"
 
 /* Fills 'zone' with the offsets of the machine's zone (or that of TZ) from the beginning of the
  * year before 'wall_ms' on. Called again for a time of the same year it gives the same, unless the

@@ -83,7 +83,7 @@ struct mu_machine {
     int64_t pause_ms;      /* The token timeout that musterd's timers follow, or 0. */
     int64_t watchdog_pause_ms; /* The pause that the daemon's watchdog device allows, or 0. */
     int64_t token_ms;      /* Of Corosync; 0: not known. */
-    const char *failover;  /* What was chosen, see model/token_profile.h; or null. */
+    const char *failover;  /* What was chosen, see ring/token_profile.h; or null. */
     int64_t round_trip_us; /* To the farthest node; 0: not known. */
     int64_t ping_timeout_ms; /* The shortest of its Corosync links; 0: unknown. */
     int64_t neighbors_max; /* The size of the kernel's neighbor tables; 0: unknown. */
@@ -101,7 +101,7 @@ struct mu_machine {
     uint32_t addresses_count;
     const char *const *units; /* Managed by the cluster, yet started at boot. */
     uint32_t units_count;
-    const char *const *broken_hooks; /* IDs of primitives; see model/hook.h. */
+    const char *const *broken_hooks; /* IDs of primitives; see cib/hook.h. */
     uint32_t broken_hooks_count;
     const struct mu_machine_service *services;
     uint32_t services_count;

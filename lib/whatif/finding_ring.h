@@ -7,7 +7,7 @@
  * Invariant: a difference is reported for the nodes that deviate from the largest group. */
 
 #include "base/diagnostic.h"
-#include "model/ring_change.h"
+#include "ring/ring_change.h"
 
 /* All 'nodes' are present. */
 void mu_finding_ring_compare_nodes(const struct mu_ring_node *nodes, uint32_t count,

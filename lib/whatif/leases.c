@@ -5,7 +5,7 @@
 #include "base/text.h"
 #include "base/value.h"
 #include "base/vec.h"
-#include "model/remote_lease.h"
+#include "ring/remote_lease.h"
 
 static const char witness_key[] = "witness";
 

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/array.h"
-#include "model/pause.h"
-#include "model/remote_lease.h"
+#include "ring/pause.h"
+#include "ring/remote_lease.h"
 #include "whatif/leases.h"
 
 /* The fixed timers that apply while a member runs release 0.4. */

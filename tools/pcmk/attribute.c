@@ -9,7 +9,7 @@
 #include <sys/utsname.h>
 
 #include "base/text.h"
-#include "model/cib_update.h"
+#include "cib/cib_update.h"
 #include "model/names.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/config/cib_file.h"

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/digest.h"
+#include "cib/cib_pin.h"
 #include "model/cib_pacemaker3.h"
 #include "model/names.h"
 #include "tools/common/cli/output.h"
@@ -229,7 +230,7 @@ mu_pcmk_xml_apply_request(struct mu_tool *tool, struct mu_cib_request *request)
     if (given && mu_cib_pacemaker3_is_required(mu_doc_root(given)) &&
         request->kind != MU_CIB_REQUEST_DELETE) {
         pinned = mu_doc_copy(given);
-        (void)mu_cib_pacemaker3_pin_defaults(&tool->arena, pinned);
+        (void)mu_cib_pin_defaults(&tool->arena, pinned);
         request->input = pinned;
     }
     code = mu_cib_edit_run(tool, request_apply_to_cluster, &live);

@@ -5,7 +5,7 @@
 /* CIB XML: what cibadmin, crm_shadow, crm_diff and crm_verify share: reading
  * and printing XML, digests, and sending a request to a file or the cluster. */
 
-#include "model/cib_request.h"
+#include "cib/cib_request.h"
 #include "tools/common/cli/tool.h"
 
 /* Parses 'text', or else the file 'path' ("-": standard input). Returns null if

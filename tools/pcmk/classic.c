@@ -6,8 +6,8 @@
 
 #include "base/text.h"
 #include "base/value.h"
-#include "model/cib_entry.h"
-#include "model/cib_update.h"
+#include "cib/cib_entry.h"
+#include "cib/cib_update.h"
 #include "model/failcount.h"
 #include "model/names.h"
 #include "model/params.h"

@@ -4,9 +4,9 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "cib/cib_update.h"
 #include "doc/doc_child.h"
 #include "model/cib_pacemaker3.h"
-#include "model/cib_update.h"
 #include "model/config.h"
 #include "model/names.h"
 #include "tools/common/config/xml.h"

@@ -4,8 +4,8 @@
 
 #include <string.h>
 
+#include "cib/cib_update.h"
 #include "doc/doc_child.h"
-#include "model/cib_update.h"
 #include "tools/common/config/xml.h"
 #include "tools/pcmk/resource_change.h"
 #include "tools/pcmk/result.h"

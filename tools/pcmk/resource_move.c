@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "model/cib_request.h"
+#include "cib/cib_request.h"
 #include "tools/common/cli/timespec.h"
 #include "tools/common/config/xml.h"
 #include "tools/pcmk/date.h"

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "model/cib_access.h"
-#include "model/cib_schema.h"
+#include "acl/cib_access.h"
+#include "cib/cib_schema.h"
 #include "model/names.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/cib_file.h"

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
+#include "cib/cib_update.h"
 #include "doc/doc_patch.h"
-#include "model/cib_update.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/xml.h"
 #include "tools/pcmk/cib_xml.h"

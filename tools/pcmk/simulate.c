@@ -12,10 +12,10 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cib/cib_schema.h"
+#include "cib/cib_update.h"
+#include "cib/cib_upgrade.h"
 #include "explain/annotate.h"
-#include "model/cib_schema.h"
-#include "model/cib_update.h"
-#include "model/cib_upgrade.h"
 #include "model/params.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/client/snapshot.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* The input of crm_simulate: upgraded and validated before it is scheduled. */
 
-#include "model/cib_schema.h"
-#include "model/cib_upgrade.h"
+#include "cib/cib_schema.h"
+#include "cib/cib_upgrade.h"
 #include "tools/common/config/cib_file.h"
 #include "tools/pcmk/pcmk.h"
 #include "tools/pcmk/result.h"

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "cib/cib_update.h"
 #include "model/attribute_mark.h"
-#include "model/cib_update.h"
 #include "model/names.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/client/request.h"

@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "model/cib_schema.h"
-#include "model/cib_upgrade.h"
+#include "cib/cib_schema.h"
+#include "cib/cib_upgrade.h"
 #include "model/config.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/cib_file.h"

@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "base/value.h"
-#include "model/cib_request.h"
+#include "cib/cib_request.h"
 #include "model/names.h"
 #include "model/option.h"
 #include "tools/common/cli/output.h"

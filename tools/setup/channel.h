@@ -13,7 +13,7 @@
 
 #include "base/attr.h"
 #include "base/errbuf.h"
-#include "model/invite.h"
+#include "ring/invite.h"
 #include "sys/tls.h"
 
 enum {

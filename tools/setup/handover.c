@@ -9,10 +9,11 @@
 #include "adopt/cib_review.h"
 #include "base/text.h"
 #include "base/value.h"
+#include "cib/cib_pin.h"
+#include "cib/cib_request.h"
 #include "crm/values.h"
 #include "model/adopt_mark.h"
 #include "model/cib_pacemaker3.h"
-#include "model/cib_request.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/config/xml.h"
 #include "tools/setup/machine.h"
@@ -164,7 +165,7 @@ schema_upgrade(struct mu_tool *tool, const struct mu_setup_manager *to, struct m
     char *text;
     size_t size;
 
-    if (mu_cib_pacemaker3_pin_anonymous(&tool->arena, *cib) > 0) {
+    if (mu_cib_pin_anonymous(&tool->arena, *cib) > 0) {
         mu_review_add_step(review, "set globally-unique=false in clones with clone-node-max, "
                                    "because Pacemaker 3 has another default");
     }
@@ -228,7 +229,7 @@ mu_handover_convert_cib(struct mu_tool *tool, const struct mu_setup_manager *to,
     if (!to->is_ours) {
         return schema_convert(tool, to, cib, review);
     }
-    if (mu_cib_pacemaker3_pin_defaults(&tool->arena, *cib) > 0) {
+    if (mu_cib_pin_defaults(&tool->arena, *cib) > 0) {
         mu_review_add_step(review, "set globally-unique=true in clones with clone-node-max, "
                                    "which is the default only in Pacemaker 3");
     }

@@ -12,7 +12,7 @@
 
 #include "base/attr.h"
 #include "base/errbuf.h"
-#include "model/ringconf.h"
+#include "ring/ringconf.h"
 #include "tools/common/cli/tool.h"
 
 /* Returns the change that adds 'node'. */

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "model/ringconf.h"
+#include "ring/ringconf.h"
 #include "tools/common/cli/tool.h"
 
 /* Returns the nodes whose musterd is connected to Corosync, with commas between

@@ -7,12 +7,12 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "cib/cib_request.h"
 #include "crm/crm.h"
 #include "crm/edit.h"
-#include "model/cib_request.h"
 #include "model/remote_salt.h"
-#include "model/ringconf.h"
 #include "remote/link.h"
+#include "ring/ringconf.h"
 #include "tools/common/cli/tool.h"
 #include "tools/common/config/xml.h"
 

@@ -2,12 +2,12 @@
 #ifndef MU_TOOLS_SETUP_RING_STEPS_H
 #define MU_TOOLS_SETUP_RING_STEPS_H
 
-/* Ring steps: observes the nodes, and performs the steps of model/ring_change.h until none is left.
+/* Ring steps: observes the nodes, and performs the steps of ring/ring_change.h until none is left.
  *
  * Invariants: a step that changes something is computed and sent while this command owns the
  * cluster's procedure. A signal takes effect only after a reload that is due. */
 
-#include "model/ring_change.h"
+#include "ring/ring_change.h"
 #include "tools/common/cli/tool.h"
 
 struct mu_setup_ring {

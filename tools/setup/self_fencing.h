@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 #include "base/attr.h"
-#include "model/ringconf.h"
+#include "ring/ringconf.h"
 #include "tools/common/cli/tool.h"
 
 #define MU_SETUP_SELF_FENCING_CONFLICT \

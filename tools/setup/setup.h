@@ -8,7 +8,7 @@
  * would slow down every other command. */
 
 #include "base/attr.h"
-#include "model/ringconf.h"
+#include "ring/ringconf.h"
 #include "tools/common/cli/tool.h"
 #include "tools/common/client/admission.h"
 

@@ -9,7 +9,7 @@
 
 #include "base/text.h"
 #include "crm/agent_metadata.h"
-#include "model/hook.h"
+#include "cib/hook.h"
 #include "model/names.h"
 #include "sys/pcmk_command.h"
 #include "tools/common/agent/agents.h"

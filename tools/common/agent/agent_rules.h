@@ -12,7 +12,7 @@
 struct mu_agent_rules {
     struct mu_arena *arena;                /* Where the answers live. */
     struct mu_agent_rules_answer *answers; /* Newest first. */
-    bool skips_hooks; /* The caller checks those of model/hook.h for each node. */
+    bool skips_hooks; /* The caller checks those of cib/hook.h for each node. */
 };
 
 /* For mu_verify_options.agent: 'context' is a struct mu_agent_rules. Null for

@@ -8,7 +8,7 @@
 
 #include "base/text.h"
 #include "client/connection.h"
-#include "model/ringconf.h"
+#include "ring/ringconf.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/tool_past.h"

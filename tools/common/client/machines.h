@@ -12,7 +12,7 @@
 
 #include "api/node_query.h"
 #include "client/connection.h"
-#include "model/ring_change.h"
+#include "ring/ring_change.h"
 #include "tools/common/cli/tool.h"
 
 /* Returns the API request that sends 'query'; null is HOST_INFO. A new reference. */

@@ -10,7 +10,7 @@
 
 #include "doc/doc.h"
 #include "explain/annotate.h"
-#include "model/acl_partial.h"
+#include "acl/acl_partial.h"
 #include "replica/apply.h"
 #include "replica/earlier.h"
 #include "replica/state_dump.h"

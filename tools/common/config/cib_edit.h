@@ -15,7 +15,7 @@
 #include "base/attr.h"
 #include "base/text.h"
 #include "doc/doc.h"
-#include "model/writers.h"
+#include "cib/writers.h"
 #include "review/review.h"
 #include "tools/common/cli/tool.h"
 

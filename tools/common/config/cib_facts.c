@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "tools/common/config/cib_facts.h"
 
-#include "model/cib_request.h"
+#include "cib/cib_request.h"
 #include "tools/common/config/xml.h"
 
 #define SET "cluster_property_set"

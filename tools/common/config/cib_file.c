@@ -6,11 +6,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "acl/cib_access.h"
+#include "cib/cib_request.h"
+#include "cib/cib_schema.h"
+#include "cib/cib_update.h"
 #include "doc/doc_match.h"
-#include "model/cib_access.h"
-#include "model/cib_request.h"
-#include "model/cib_schema.h"
-#include "model/cib_update.h"
 #include "model/config.h"
 #include "sys/nss.h"
 #include "tools/common/cli/output.h"

@@ -12,7 +12,7 @@
  * Each command has its own wording, so failures are returned, not printed. Only
  * a change that violates the schema is listed on standard error. */
 
-#include "model/cib_access.h"
+#include "acl/cib_access.h"
 #include "tools/common/config/cib_edit.h"
 
 /* Failures, beside those of enum mu_tool_exit. Each is MU_CIB_FILE_FAILED plus

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "model/cib_request.h"
+#include "cib/cib_request.h"
 #include "tools/common/config/xml.h"
 
 #define NAMES(name) name, "new-cluster-" name, "rsc-options-" name, "default-" name

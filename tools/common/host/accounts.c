@@ -6,13 +6,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "acl/acl.h"
+#include "acl/acl_summary.h"
 #include "api/credentials.h"
 #include "base/index.h"
 #include "base/text.h"
 #include "base/vec.h"
 #include "crm/acl_check.h"
-#include "model/acl.h"
-#include "model/acl_summary.h"
 #include "sys/nss.h"
 #include "tools/common/config/xml.h"
 

@@ -7,9 +7,9 @@
  * Finds holders of roles that the name service does not know, and users whom the ACLs lock
  * out. A file is not checked: it may belong to another machine. */
 
+#include "acl/acl_summary.h"
 #include "crm/report.h"
 #include "doc/doc.h"
-#include "model/acl_summary.h"
 #include "tools/common/cli/tool.h"
 
 /* Returns the existing users that 'cib' names or that are in the daemon's groups. */

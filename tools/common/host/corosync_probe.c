@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "base/vec.h"
-#include "model/ringconf.h"
+#include "ring/ringconf.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/host/local_settings.h"
 

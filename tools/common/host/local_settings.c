@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "model/ringconf.h"
+#include "ring/ringconf.h"
 
 const struct mu_settings *
 mu_local_settings_read(struct mu_tool *tool)

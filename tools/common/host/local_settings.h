@@ -4,7 +4,7 @@
 
 /* Local settings: reads this node's muster.conf and corosync.conf for a command. */
 
-#include "model/ringconf.h"
+#include "ring/ringconf.h"
 #include "sys/settings.h"
 #include "tools/common/cli/tool.h"
 

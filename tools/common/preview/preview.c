@@ -13,7 +13,7 @@
 #include "doc/doc_stream.h"
 #include "explain/annotate.h"
 #include "explain/why.h"
-#include "model/cib_request.h"
+#include "cib/cib_request.h"
 #include "model/names.h"
 #include "model/override.h"
 #include "review/caveat.h"

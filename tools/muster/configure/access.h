@@ -2,11 +2,11 @@
 #ifndef MU_TOOLS_MUSTER_ACCESS_H
 #define MU_TOOLS_MUSTER_ACCESS_H
 
-/* Access: prints the permissions that model/acl_summary.h computes. */
+/* Access: prints the permissions that acl/acl_summary.h computes. */
 
 #include <jansson.h>
 
-#include "model/acl_summary.h"
+#include "acl/acl_summary.h"
 #include "tools/common/cli/tool.h"
 
 /* Returns who may do what in 'cib'; for a cluster, with this node's users and groups. */

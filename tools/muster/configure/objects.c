@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "crm/crm.h"
 #include "crm/operation.h"
-#include "model/cib_schema.h"
+#include "cib/cib_schema.h"
 #include "model/option.h"
 #include "tools/common/agent/agent_rules.h"
 #include "tools/common/agent/agents.h"

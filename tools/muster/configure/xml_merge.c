@@ -8,7 +8,8 @@
 #include "base/vec.h"
 #include "doc/doc_child.h"
 #include "model/cib_pacemaker3.h"
-#include "model/cib_request.h"
+#include "cib/cib_pin.h"
+#include "cib/cib_request.h"
 #include "tools/common/config/xml.h"
 
 /* Which element of a section has an id. */
@@ -164,7 +165,7 @@ mu_xml_merge(struct mu_cib_edit *edit, const char *thing, const char *text,
         target = mu_doc_add(mu_doc_edit(edit->doc, root), "configuration");
     }
     if (!mu_cib_pacemaker3_is_required(root) &&
-        mu_cib_pacemaker3_pin_defaults(&tool->arena, given) > 0) {
+        mu_cib_pin_defaults(&tool->arena, given) > 0) {
         mu_tool_warn(tool, "adding globally-unique=true to the clones with clone-node-max above 1, "
                            "because that is the default in a CIB of Pacemaker 3");
     }

@@ -9,7 +9,7 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "model/lease.h"
-#include "model/ringconf.h"
+#include "ring/ringconf.h"
 #include "sys/sbd_settings.h"
 #include "tools/common/cli/capture.h"
 #include "tools/common/cli/error.h"

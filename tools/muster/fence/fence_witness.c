@@ -9,7 +9,7 @@
 
 #include "base/text.h"
 #include "guard/terms.h"
-#include "model/ringconf.h"
+#include "ring/ringconf.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/output.h"

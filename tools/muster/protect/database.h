@@ -5,7 +5,7 @@
 /* Database: the shared parts of "muster protect postgresql" and its "muster unprotect".
  *
  * A protected database is the clone NAME of NAME-db, with NAME-ip and optionally NAME-read-ip.
- * This code writes the configuration and orders the steps; agents/pg/setup.h runs them.
+ * This code writes the configuration and orders the steps; agents/pg/setup/setup.h runs them.
  *
  * Invariant: a primary is chosen only while the agent has no record that names one. */
 
@@ -24,7 +24,7 @@ struct mu_database {
     const char *async_nodes; /* Separated by spaces, or null. */
     const char *old_id, *old_clone, *old_address,
         *old_mode; /* What the agent pgsql has, or null. */
-    json_t *facts; /* The "database" of agents/pg/setup.h. */
+    json_t *facts; /* The "database" of agents/pg/setup/setup.h. */
     json_t *hosts;
     json_t *replies; /* To the last preview, by node. */
     bool is_configured;
@@ -48,7 +48,7 @@ int mu_database_delete(struct mu_protect *protect);
 
 mu_protect_filter mu_database_is_usable;
 mu_protect_filter mu_database_is_member; /* Usable, and has a server. */
-/* Runs an action of agents/pg/setup.h, and prints its errors. */
+/* Runs an action of agents/pg/setup/setup.h, and prints its errors. */
 MU_NODISCARD int mu_database_run_action(struct mu_database *database, const char *action,
                                         mu_protect_filter *filter);
 /* Runs an action that changes nothing. Its replies become findings and steps of the preview. */

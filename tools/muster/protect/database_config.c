@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Reads and writes the resources of a protected database. An update changes single attributes. */
 
-#include "agents/pg/record.h"
+#include "agents/pg/core/record.h"
 #include "base/array.h"
+#include "cib/cib_request.h"
 #include "crm/edit.h"
-#include "model/cib_request.h"
 #include "model/names.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/diagnostic.h"

@@ -9,7 +9,7 @@
  * is cleared, and only then is it deleted. */
 
 #include "base/array.h"
-#include "model/cib_request.h"
+#include "cib/cib_request.h"
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"

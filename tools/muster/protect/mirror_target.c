@@ -12,8 +12,8 @@
 
 #include "agents/drbd/names.h"
 #include "base/array.h"
+#include "cib/cib_request.h"
 #include "doc/doc_query.h"
-#include "model/cib_request.h"
 #include "model/replication_mark.h"
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/client/request.h"

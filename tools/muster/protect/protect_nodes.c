@@ -6,10 +6,10 @@
 #include <unistd.h>
 
 #include "base/array.h"
+#include "cib/cib_request.h"
 #include "drill/collect.h"
 #include "drill/evaluate.h"
 #include "model/advice.h"
-#include "model/cib_request.h"
 #include "model/params.h"
 #include "sched/sched.h"
 #include "sys/clock.h"

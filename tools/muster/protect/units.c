@@ -3,8 +3,8 @@
  * neither systemd nor the cluster in charge of them. */
 
 #include "base/array.h"
+#include "cib/cib_request.h"
 #include "model/advice.h"
-#include "model/cib_request.h"
 #include "model/params.h"
 #include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/field.h"

@@ -9,7 +9,7 @@
 #include "crm/crm.h"
 #include "doc/doc.h"
 #include "load/level.h"
-#include "model/cib_pacemaker3.h"
+#include "cib/cib_pin.h"
 #include "model/inactive.h"
 #include "sched/sched.h"
 #include "sched/sched.h"
@@ -596,7 +596,7 @@ config_read(struct mu_tool *tool, const char *path, struct mu_doc **ret_doc)
             return MU_TOOL_FAILED;
         }
     }
-    (void)mu_cib_pacemaker3_pin_defaults(&tool->arena, doc);
+    (void)mu_cib_pin_defaults(&tool->arena, doc);
     *ret_doc = doc;
     return MU_TOOL_OK;
 }
