@@ -27,8 +27,8 @@ from typing import Callable
 sys.dont_write_bytecode = True
 sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../lab")
 from lab import DUMMY, Lab, LabError  # noqa: E402
+from pgsql import ADDRESS, COPY, DATA, MAKE, PROGRAMS, SETTINGS  # noqa: E402
 from postgresql import Client, RowsLost, require_rows  # noqa: E402
-from test_database import ADDRESS, COPY, DATA, MAKE, PROGRAMS, SETTINGS  # noqa: E402
 
 CONFIGURATION = f"""\
 primitive db ocf:heartbeat:pgsql \\

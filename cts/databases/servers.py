@@ -8,9 +8,9 @@ A query of a server that does not respond has an empty result.
 import abc
 import os
 
-import test_database as pgsql
+import pgsql
 from managers import Muster
-from test_database import ADDRESS
+from pgsql import ADDRESS
 
 CONFIGURATION = f"""\
 primitive power stonith:fence_lab params pcmk_host_list="node1 node2 node3"
@@ -152,7 +152,7 @@ repl-diskless-sync-delay 0
 
 
 class PostgreSQL(Server):
-    """The cluster of cts/lab/test_database.py."""
+    """The cluster of cts/lab/pgsql.py."""
 
     name = "pgsql"
     package = "postgresql"

@@ -22,7 +22,7 @@ import sys
 from typing import Iterable
 
 from lab import DEADLINE_S, HERE, Lab, kernel
-from test_database import ADDRESS, DATA, PROGRAMS
+from pgsql import ADDRESS, DATA, PROGRAMS
 
 BINDIR = os.environ.get("MUSTER_PG_BINDIR") or PROGRAMS
 CLONE, PRIMITIVE = "postgresql", "postgresql-db"

@@ -18,7 +18,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import booted  # noqa: E402
 from lab import SKIPPED, run_tests  # noqa: E402
-from test_database import DATA, PROGRAMS  # noqa: E402
+from pgsql import DATA, PROGRAMS  # noqa: E402
 
 NAMES = ("alpha", "beta", "gamma")
 NODE = " node {{\n  ring0_addr: 192.0.2.{0}\n  name: {1}\n  nodeid: {0}\n }}\n"

@@ -13,9 +13,9 @@ import unittest
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import booted  # noqa: E402
-import test_database  # noqa: E402
+import pgsql  # noqa: E402
 from lab import SKIPPED, Lab, run_tests  # noqa: E402
-from test_database import ADDRESS, PROGRAMS  # noqa: E402
+from pgsql import ADDRESS, PROGRAMS  # noqa: E402
 
 VERSION = os.path.basename(os.path.dirname(PROGRAMS))
 DATA = f"/var/lib/postgresql/{VERSION}/main"
@@ -167,14 +167,14 @@ class Debian(unittest.TestCase):
         self.two.run(f"muster unprotect postgresql --yes && systemctl is-active {UNIT}")
 
 
-class InLab(test_database.DatabaseTest):
+class InLab(pgsql.DatabaseTest):
     @classmethod
     def make_lab(cls):
         return Lab(3, token_ms=5000)
 
     def prepare_lab(self):
         self.done("configure", "load", "update", "-",
-                  text=test_database.CONFIGURATION.splitlines()[0])
+                  text=pgsql.CONFIGURATION.splitlines()[0])
 
     def protect(self, arguments=""):
         result = json.loads(self.lab.shell("node1", f"{PROTECT} --format json {arguments}",
@@ -230,11 +230,11 @@ class InLab(test_database.DatabaseTest):
 
     def test_conversion(self):
         def inodes():
-            return [self.lab.shell(node, f"stat -c %i,%w {test_database.DATA}/PG_VERSION")
+            return [self.lab.shell(node, f"stat -c %i,%w {pgsql.DATA}/PG_VERSION")
                     for node in self.lab.nodes]
 
         self.make_database("node2")
-        self.done("configure", "load", "update", "-", text=test_database.CONFIGURATION)
+        self.done("configure", "load", "update", "-", text=pgsql.CONFIGURATION)
         client = self.begin_client()
         self.wait_for_replica(self.wait_for_writes("at first"))
         before = inodes()

@@ -15,13 +15,13 @@ sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 import booted  # noqa: E402
-import test_database  # noqa: E402
+import pgsql  # noqa: E402
 import test_setup  # noqa: E402
 from lab import SKIPPED, Lab, LabTest, run_tests  # noqa: E402
 
 CRITICAL = 2
 STATE = "/var/lib/muster"
-CONFIGURATION = test_database.CONFIGURATION.replace(" node3", "").replace(
+CONFIGURATION = pgsql.CONFIGURATION.replace(" node3", "").replace(
     "fence_lab params",
     'fence_lab params password=secret power_timeout=3 pcmk_delay_base="node1:2s"')
 
@@ -48,7 +48,7 @@ class Page(unittest.TestCase):
                          set(re.findall(r'self\.example\("([\w-]+)"', read(__file__))))
 
 
-class TwoNodes(test_database.DatabaseTest):
+class TwoNodes(pgsql.DatabaseTest):
     @classmethod
     def make_lab(cls):
         return Lab(2, "--boot-delay", "500")
@@ -274,7 +274,7 @@ class Reuse(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if not test_database.PROGRAMS:
+    if not pgsql.PROGRAMS:
         print("PostgreSQL is not installed; cts/packages installs it")
         sys.exit(SKIPPED)
     run_tests()

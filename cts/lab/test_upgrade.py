@@ -21,7 +21,7 @@ import tempfile
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
-import test_database  # noqa: E402
+import pgsql  # noqa: E402
 from lab import COMMAND_S, SKIPPED, Lab, arming, run_tests  # noqa: E402
 from postgresql import DATA, PRIMITIVE, Database  # noqa: E402
 
@@ -74,7 +74,7 @@ def build_old():
     return source
 
 
-class RollingUpgrade(test_database.DatabaseTest):
+class RollingUpgrade(pgsql.DatabaseTest):
     """The nodes have the new release installed, with the old programs on top."""
 
     @classmethod
@@ -107,7 +107,7 @@ class RollingUpgrade(test_database.DatabaseTest):
         self.make_database("node1")
         self.lab.wait_online()
         self.done("configure", "load", "update", "-",
-                  text=test_database.CONFIGURATION.replace("ocf:heartbeat:", "ocf:lab:"))
+                  text=pgsql.CONFIGURATION.replace("ocf:heartbeat:", "ocf:lab:"))
         for node in self.lab.nodes:
             self.done("node", "utilization", node, "set", "cpu", "8")  # Room for all jobs.
 
@@ -364,7 +364,7 @@ class AllFeatures(RollingUpgrade):
 
 
 if __name__ == "__main__":
-    if not test_database.PROGRAMS:
+    if not pgsql.PROGRAMS:
         print("PostgreSQL is not installed; cts/packages installs it where the"
               " distribution has it")
         sys.exit(SKIPPED)
