@@ -21,7 +21,7 @@ import subprocess
 import sys
 from typing import Iterable
 
-from lab import DEADLINE_S, HERE, Lab, kernel
+from lab import DEADLINE_S, HERE, Lab, LabTest, kernel
 from pgsql import ADDRESS, DATA, PROGRAMS
 
 BINDIR = os.environ.get("MUSTER_PG_BINDIR") or PROGRAMS
@@ -51,6 +51,12 @@ colocation ip-with-primary inf: {CLONE}-ip {CLONE}:Promoted
 order ip-after-promotion Mandatory: {CLONE}:promote {CLONE}-ip:start symmetrical=false
 order ip-after-demotion Optional: {CLONE}:demote {CLONE}-ip:stop symmetrical=false
 """
+LOCAL = "set synchronous_commit = local;"
+# What a restore leaves in the configuration, where it does not affect a primary.
+LEFTOVERS = """restore_command = 'sleep 1; false'
+include_if_exists = 'missing.conf'
+recovery_target = immediate
+recovery_target_action = promote"""
 
 
 class RowsLost(AssertionError):
@@ -236,3 +242,78 @@ class Database(Client):
             lines = kernel.read_text(f"{self.lab.root(node)}{STATE}/log").splitlines()[-log_lines:]
             text += "".join(f"{node}: {line}\n" for line in lines)
         return text
+
+
+class PostgresqlTest(LabTest):
+    """Each test begins and ends with full redundancy, and with all acknowledged rows."""
+
+    settings = LEFTOVERS
+
+    @classmethod
+    def make_lab(cls) -> Lab:
+        return Lab(3)
+
+    @classmethod
+    def prepare_lab(cls) -> None:
+        cls.database = Database(cls.lab)
+        cls.addClassCleanup(cls.database.close)
+        cls.database.create(settings=cls.settings)
+        cls.database.configure("standby_timeout=2s")
+        cls.database.start_client()
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.recover()
+        self.good("resource", "cleanup", "--wait")
+        self.offsets = {node: len(self.read_log(node)) for node in self.lab.nodes}
+
+    def tearDown(self) -> None:
+        try:
+            self.recover()
+        finally:
+            if sys.exc_info()[0] or self.failed_count() > self.failed_before:
+                print(self.database.describe())
+
+    def recover(self, is_sync: bool = True) -> None:
+        self.database.wait_for_writes()
+        self.primary = self.database.wait_for_redundancy(is_sync=is_sync)
+        self.standbys = [node for node in self.lab.nodes if node != self.primary]
+        self.database.verify()
+
+    def read_log(self, node: str) -> str:
+        return kernel.read_text(f"{self.lab.root(node)}{STATE}/log")
+
+    def repairs(self, node: str) -> list[str]:
+        log = self.read_log(node)[self.offsets[node]:]
+        return [kind for kind in ("rewinding", "copying") if f"muster: {kind} the data" in log]
+
+    def as_postgres(self, node: str, script: str) -> str:
+        return self.database.as_postgres(node, script)
+
+    def await_attribute(self, node: str, name: str, text: str) -> None:
+        self.lab.wait(lambda: text in self.database.attributes(name, node).get(node, ""),
+                      f"{name} of {node} has {text}")
+
+    def parameter(self, name: str, value: str, *options: str) -> None:
+        self.good("resource", "param", PRIMITIVE, "set", name, value, "--wait", *options)
+
+    def standby(self, *nodes: str) -> None:
+        self.good("node", "standby", *nodes, "--wait")
+
+    def online(self, *nodes: str) -> None:
+        self.good("node", "online", *nodes, "--wait")
+
+    def crash_with_own_row(self, number: int) -> str:
+        """The primary dies with a row that no standby has."""
+        self.lab.shell(self.primary, "pkill -STOP -f '^postgres: walsender'")
+        self.database.execute(self.primary, f"{LOCAL} insert into written values ({number})")
+        self.lab.cut(self.primary)
+        self.lab.wait(lambda: self.database.find_primary() in self.standbys, "a failover")
+        self.lab.boot(self.primary)
+        self.lab.wait_online()
+        return self.primary
+
+    def take_saved_rows(self, node: str) -> str:
+        self.await_attribute(node, "replication-notice", f"{DATA}.saved-")
+        return self.as_postgres(node, """export PGDATA=$(echo $PGDATA.saved-*); rm -f $PGDATA/standby.signal
+            echo 'select number from written where number < 0' | postgres --single app; rm -r $PGDATA""")

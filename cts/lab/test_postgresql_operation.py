@@ -11,8 +11,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from lab import SKIPPED, Lab, run_tests  # noqa: E402
 from pg_surroundings import (NEW_BINDIR, Repository, Subscriber, delay_flushes, install_slow_disk,  # noqa: E402
                              make_shared_directory)
-from postgresql import BINDIR, CLONE, DATA, PRIMITIVE, Database  # noqa: E402
-from test_postgresql import PostgresqlTest  # noqa: E402
+from postgresql import BINDIR, CLONE, DATA, PRIMITIVE, Database, PostgresqlTest  # noqa: E402
 
 TIMELINE = "select left(pg_walfile_name(pg_current_wal_lsn()), 8)"
 SWITCH = "comment on table written is 'new'; select pg_walfile_name(pg_switch_wal())"
