@@ -12,8 +12,8 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from armed import SelfFencing  # noqa: E402
 from lab import Lab, LabTest, kernel, run_tests  # noqa: E402
-from test_self_fencing import SelfFencing  # noqa: E402
 
 CONF = "/etc/corosync/corosync.conf"
 KEY = "/etc/corosync/authkey"
