@@ -11,8 +11,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lab"))
+from corosync_changes import ADDRESSES, CONF, KEY, NET, TOKEN, Changes  # noqa: E402
 from lab import run_tests  # noqa: E402
-from test_corosync import ADDRESSES, CONF, KEY, NET, TOKEN, Changes  # noqa: E402
 
 # At each boot, the lab rewrites corosync.conf and gives a node only its first address.
 WRAPPER = f"""#!/bin/sh
