@@ -13,12 +13,11 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import booted
-import test_setup
+from booted_setup import SetupTest
 from lab import SKIPPED, run_tests
 
 AGENTS = "/usr/lib/ocf/resource.d/heartbeat"
@@ -151,9 +150,7 @@ OTHERS = [
 ]
 
 
-class Faults(unittest.TestCase):
-    boot = test_setup.Setup.boot
-
+class Faults(SetupTest):
     def disk(self, size):
         """Returns the numbers of a new loop device."""
         with tempfile.NamedTemporaryFile() as file:

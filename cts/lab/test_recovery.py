@@ -16,7 +16,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
 import booted  # noqa: E402
 import pgsql  # noqa: E402
-import test_setup  # noqa: E402
+from booted_setup import SetupTest  # noqa: E402
 from lab import SKIPPED, Lab, LabTest, run_tests  # noqa: E402
 
 CRITICAL = 2
@@ -251,10 +251,7 @@ class CrashLoopOfOneNode(LabTest):
                       "the isolated node has stopped web")
 
 
-class Reuse(unittest.TestCase):
-    setUp = test_setup.Setup.setUp
-    boot = test_setup.Setup.boot
-
+class Reuse(SetupTest):
     def example(self, name):
         return "".join(self.machines[node].run(command) for node, command in commands(name))
 

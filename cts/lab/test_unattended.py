@@ -8,12 +8,11 @@ import concurrent.futures
 import json
 import os
 import sys
-import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import booted  # noqa: E402
-import test_setup  # noqa: E402
+from booted_setup import SetupTest  # noqa: E402
 from lab import run_tests  # noqa: E402
 
 CONF = booted.CONF
@@ -33,7 +32,7 @@ def init(*numbers, secret="/root/secret"):
             f" --secret-file {secret} --timeout 150")
 
 
-class Machines(unittest.TestCase):
+class Machines(SetupTest):
     def setUp(self):
         self.pool = concurrent.futures.ThreadPoolExecutor(8)
         self.addCleanup(self.pool.shutdown)
@@ -41,7 +40,7 @@ class Machines(unittest.TestCase):
         self.addCleanup(self.network.end)
 
     def boot(self, name, number):
-        machine = test_setup.Setup.boot(self, name, number)
+        machine = super().boot(name, number)
         booted.mask_generators(machine)
         machine.run(f"umask 077; echo {SECRET} >/root/secret; rm -f /etc/pacemaker/authkey")
         return machine

@@ -9,11 +9,8 @@ import sys
 sys.dont_write_bytecode = True
 LAB = f"{os.path.dirname(os.path.abspath(__file__))}/../lab"
 sys.path.insert(0, LAB)
-import test_setup  # noqa: E402
 from lab import run_tests  # noqa: E402
 from test_unattended import CONF, FILES, OTHER, Machines, init  # noqa: E402
-
-corosync_does = test_setup.Setup.corosync_does
 
 
 class Faults(Machines):
@@ -22,11 +19,11 @@ class Faults(Machines):
             run.result()
 
     def kill_during_start(self, machine, command):
-        corosync_does(machine, "/bin/sleep 1000")
+        self.corosync_does(machine, "/bin/sleep 1000")
         pid = machine.run(f"setsid {command} >/dev/null 2>&1 & echo $!")
         machine.wait("pgrep -fx '/bin/sleep 1000'", "Corosync hangs", 150)
         machine.run(f"kill -KILL -{pid}; systemctl stop musterd corosync")
-        corosync_does(machine, None)
+        self.corosync_does(machine, None)
 
     def test_killed_and_later_nodes(self):
         first, *later = machines = [self.boot(f"n{number}", number) for number in range(1, 5)]
@@ -63,7 +60,7 @@ class Faults(Machines):
             return f"{line} --address 2001:db8::{number},198.51.100.{number}"
 
         self.network.run("sh", "-c", "ip link set lo up; ip address add 192.0.2.20/24 dev ring")
-        test_setup.Setup.start_qnetd(self)
+        self.start_qnetd()
         line = f"{init(1)} --nodes 2001:db8::1,2001:db8::2 --quorum-device 192.0.2.20"
         first, second, far = boot("n1", 1, 1), boot("n2", 2, 2), boot("far", 3, 3)
         for run in self.start(first, member(1)), self.start(second, member(2)), self.start(far, line):
