@@ -16,8 +16,8 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from booted_unattended import REMOTE_SECRET, SECRET
 from lab import SKIPPED, Lab, LabTest, run_tests
-from test_unattended import REMOTE_SECRET, SECRET
 
 TOP = Path(__file__).resolve().parents[2]
 WEB = "primitive web Dummy params fake='HIDDEN\\1' meta password='a\"HIDDEN2' op monitor interval=10s"

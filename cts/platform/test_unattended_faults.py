@@ -9,8 +9,8 @@ import sys
 sys.dont_write_bytecode = True
 LAB = f"{os.path.dirname(os.path.abspath(__file__))}/../lab"
 sys.path.insert(0, LAB)
+from booted_unattended import CONF, FILES, OTHER, Machines, init  # noqa: E402
 from lab import run_tests  # noqa: E402
-from test_unattended import CONF, FILES, OTHER, Machines, init  # noqa: E402
 
 
 class Faults(Machines):
