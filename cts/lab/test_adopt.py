@@ -6,7 +6,6 @@ the time.
 
 Muster is installed from the packages in MUSTER_PACKAGES, if that is set."""
 
-import glob
 import os
 import shutil
 import signal
@@ -16,18 +15,10 @@ import unittest
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import booted  # noqa: E402
+from booted_pacemaker import NAMES, PacemakerTest  # noqa: E402
 from lab import SKIPPED, run_tests  # noqa: E402
 from pgsql import DATA, PROGRAMS  # noqa: E402
 
-NAMES = ("alpha", "beta", "gamma")
-NODE = " node {{\n  ring0_addr: 192.0.2.{0}\n  name: {1}\n  nodeid: {0}\n }}\n"
-WEB = """worker_processes 1;
-error_log /var/log/nginx/error.log;
-pid /run/nginx.pid;
-events { }
-http { server { listen 80; location / { return 200 "here\\n"; } } }
-"""
 ADDRESS = "192.0.2.100"
 CONFIGURATION = f"""
 property dc-deadtime=5s no-quorum-policy=stop enable-acl=true maintenance-mode=false
@@ -57,17 +48,6 @@ role reader read xpath:"/cib"
 acl_target watcher reader
 alert record "/usr/bin/alert_recorder" to "/var/tmp/alerts"
 """
-FENCE_AGENT = """#!/bin/sh
-case $(sed -n 's/^action=//p')$* in
-*metadata*) echo '<resource-agent name="fence_recorder"><parameters/><actions>
-    <action name="off"/><action name="reboot"/><action name="monitor"/>
-    </actions></resource-agent>' ;;
-off | reboot) touch /run/fenced; exit 1 ;;
-esac
-"""
-ALERT_AGENT = """#!/bin/sh
-echo "$CRM_alert_rsc $CRM_alert_task" >>"$CRM_alert_recipient"
-"""
 AS_POSTGRES = """set -e; cd /
 as() { runuser -u postgres -- "$@"; }
 install -d -o postgres -m 700 /var/lib/pgsql
@@ -82,9 +62,6 @@ as psql -qc 'create table written (number int primary key)'
 """
 COPY_DATABASE = AS_POSTGRES + f"as {PROGRAMS}/pg_basebackup -N -h 192.0.2.3 -D {DATA} -c fast"
 STOP_DATABASE = AS_POSTGRES + f"as {PROGRAMS}/pg_ctl -D {DATA} -w stop"
-# Pacemaker 2.1.5 misreads "crm_attribute -p -v -INFINITY", which the agent pgsql runs.
-FIX_PROMOTION = ("sed -i 's/crm_attribute -p /crm_attribute --promotion=$OCF_RESOURCE_INSTANCE /'"
-                 " /usr/lib/ocf/lib/heartbeat/ocf-shellfuncs")
 BROKEN_UNIT = "etc/systemd/system/musterd.service.d/broken.conf"
 # One connection, and one row after the other until the file is there; then how many
 # were sent and how many are there.
@@ -118,53 +95,6 @@ while True:
         print("failed:", error, flush=True)
     time.sleep(0.02)
 """
-
-
-class PacemakerTest(unittest.TestCase):
-    """Booted machines on which Pacemaker runs and Muster is installed."""
-
-    names = NAMES
-
-    def setUp(self):
-        self.network = booted.Network()
-        self.addCleanup(self.network.end)
-        self.machines = [self.boot(name, number) for number, name in enumerate(self.names, 1)]
-
-    def prepare(self, machine):
-        """Changes the files of a machine before it boots."""
-
-    def boot(self, name, number):
-        machine = booted.Machine()
-        self.addCleanup(machine.end)
-        machine.make()
-        booted.mask_generators(machine)
-        packages = glob.glob(f"{os.environ.get('MUSTER_PACKAGES')}/muster_*.deb")
-        if not packages and not booted.install_into(machine):
-            self.skipTest("musterd is not built")
-        conf = booted.COROSYNC
-        start, end = conf.index(" node {"), conf.index("}\nquorum")
-        machine.write("etc/corosync/corosync.conf", conf[:start] + "".join(
-            NODE.format(*each) for each in enumerate(self.names, 1)) + conf[end:].replace(
-                "votequorum\n", f"votequorum\n two_node: {int(len(self.names) == 2)}\n"))
-        machine.write("etc/hostname", f"{name}\n")
-        machine.write("etc/nginx/test.conf", WEB)
-        for path, text in (("usr/sbin/fence_recorder", FENCE_AGENT),
-                           ("usr/bin/alert_recorder", ALERT_AGENT),
-                           ("usr/sbin/policy-rc.d", "#!/bin/sh\nexit 0\n")):
-            machine.write(path, text)
-            os.chmod(machine.path(path), 0o755)
-        shutil.rmtree(machine.path("var/lib/pacemaker/cib"), ignore_errors=True)
-        self.prepare(machine)
-        if not machine.boot():
-            self.skipTest(machine.excuse())
-        self.network.plug(machine, number)
-        machine.run("systemctl start corosync && systemctl enable --now pacemaker"
-                    " && useradd -G haclient watcher")
-        machine.run(FIX_PROMOTION)
-        if packages:
-            shutil.copy(packages[0], machine.path("muster.deb"))
-            machine.run("dpkg --force-unsafe-io -i /muster.deb", timeout=600)
-        return machine
 
 
 class TwoNodes(PacemakerTest):

@@ -15,7 +15,7 @@ import threading
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [HERE, f"{HERE}/../../tools/lab"]
-import test_adopt  # noqa: E402
+import booted_pacemaker  # noqa: E402
 from lab import SKIPPED, run_tests  # noqa: E402
 from muster_lab import watchdog  # noqa: E402
 
@@ -64,7 +64,7 @@ PROCESSES = "pgrep -fx '/bin/sleep 54321' && pgrep -x corosync"
 UNITS = "systemctl is-active sbd pacemaker muster-guard musterd; systemctl is-enabled sbd"
 
 
-class SbdTest(test_adopt.PacemakerTest):
+class SbdTest(booted_pacemaker.PacemakerTest):
     settings = SETTINGS
 
     def setUp(self):
@@ -114,7 +114,7 @@ class SbdTest(test_adopt.PacemakerTest):
 
 
 class WithDisk(SbdTest):
-    names = test_adopt.NAMES[:2]
+    names = booted_pacemaker.NAMES[:2]
     settings = SETTINGS + 'SBD_DEVICE="/var/disk"\n'
 
     def setUp(self):

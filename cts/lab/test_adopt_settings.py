@@ -13,7 +13,7 @@ from xml.etree import ElementTree
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import test_adopt  # noqa: E402
+import booted_pacemaker  # noqa: E402
 from lab import SKIPPED, run_tests  # noqa: E402
 
 VARIABLES = """SITE_TOKEN="open
@@ -68,8 +68,8 @@ SAMPLES = {"pcmk_host_map": "alpha:1"}
 NAME = re.compile(r"\bPCMK_[a-z]\w+")
 
 
-class Settings(test_adopt.PacemakerTest):
-    names = test_adopt.NAMES[:1]
+class Settings(booted_pacemaker.PacemakerTest):
+    names = booted_pacemaker.NAMES[:1]
     sysconfig = "/etc/sysconfig"
 
     def prepare(self, machine):

@@ -7,13 +7,13 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../lab"))
-import test_adopt  # noqa: E402
+import booted_pacemaker  # noqa: E402
 import test_adopt_settings  # noqa: E402
 from lab import run_tests  # noqa: E402
 
 
 class ThreeNodes(test_adopt_settings.Settings):
-    names = test_adopt.NAMES
+    names = booted_pacemaker.NAMES
     sysconfig = "/etc/default"
 
 
