@@ -78,6 +78,7 @@ logging {
 }
 """
 
+WEB_PEM = "/etc/muster/web-self-signed.pem"
 CONF = "/etc/corosync/corosync.conf"
 EXAMPLE = """totem {
 \tversion: 2

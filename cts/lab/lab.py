@@ -73,6 +73,15 @@ monitor) [ -e "$state" ] || exit 7 ;;
 esac
 exit 0
 """
+PEERS = """#!/bin/sh
+case $1 in
+meta-data) echo '<resource-agent name="Peers"><parameters/><actions/></resource-agent>' ;;
+start|demote) echo 0 >/run/peer ;;
+promote) echo 8 >/run/peer ;;
+stop) rm -f /run/peer ;;
+monitor) exit $(cat /run/peer || echo 7) ;;
+esac
+"""
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, TOOLS)

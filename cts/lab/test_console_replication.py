@@ -9,7 +9,7 @@ import sys
 sys.dont_write_bytecode = True
 sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../web")
 from console_lab import ConsoleTest, Lab, run_console_tests  # noqa: E402
-from test_crash_loop import PEERS  # noqa: E402
+from lab import PEERS  # noqa: E402
 
 CONFIGURATION = """
 primitive power stonith:fence_lab

@@ -9,7 +9,7 @@ import sys
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from lab import DUMMY, Lab, LabTest, run_tests  # noqa: E402
+from lab import DUMMY, PEERS, Lab, LabTest, run_tests  # noqa: E402
 
 STATE = "/run/app.state"
 CONFIGURATION = f"""
@@ -17,15 +17,6 @@ primitive power stonith:fence_lab op monitor interval=60s
 primitive app {DUMMY} params state={STATE} op monitor interval=500ms meta hold-time=1h
 location home app 50: node1
 location never app -inf: node3
-"""
-PEERS = """#!/bin/sh
-case $1 in
-meta-data) echo '<resource-agent name="Peers"><parameters/><actions/></resource-agent>' ;;
-start|demote) echo 0 >/run/peer ;;
-promote) echo 8 >/run/peer ;;
-stop) rm -f /run/peer ;;
-monitor) exit $(cat /run/peer || echo 7) ;;
-esac
 """
 
 

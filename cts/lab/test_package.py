@@ -15,11 +15,10 @@ import unittest
 sys.dont_write_bytecode = True
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, HERE)
-from booted import Machine, first_cluster, packages_get  # noqa: E402
+from booted import WEB_PEM, Machine, first_cluster, packages_get  # noqa: E402
 from lab import run_tests  # noqa: E402
 
 INSTALL = "DEBIAN_FRONTEND=noninteractive dpkg --force-confold -i /muster.deb"
-WEB_PEM = "/etc/muster/web-self-signed.pem"
 
 # The files of Debian's dlm-controld that have a name of Pacemaker's. The real package
 # would load kernel modules.

@@ -19,9 +19,8 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 TOP = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(TOP / "cts/lab"))
-from booted import Machine, first_cluster  # noqa: E402
+from booted import WEB_PEM, Machine, first_cluster  # noqa: E402
 from lab import run_tests  # noqa: E402
-from test_package import WEB_PEM  # noqa: E402
 
 SERVICE = "pgrep -fx '/bin/sleep 100000'"
 UNITS = "musterd muster-guard muster-web muster-witness"
