@@ -616,6 +616,17 @@ contradicts_probe(const struct mu_state *state, const struct mu_state_history *e
            !mu_evidence_is_presumed(state, last) && !mu_evidence_has_former_agent(state, last);
 }
 
+/* Such a probe adds no evidence. Reading every node for it would cost nodes squared per resource.
+ */
+static bool
+repeats_negative_probe(const struct mu_state *state, const struct mu_state_history *entry)
+{
+    const struct mu_state_inactive *set = mu_state_find_inactive(state, entry->op.resource);
+
+    return set && mu_node_set_count(&set->nodes) > 1 &&
+           mu_evidence_find_last_op(state, entry->node_id, entry->op.resource) == &set->row;
+}
+
 static bool
 is_proof(const struct mu_state *state, const struct mu_state_history *entry)
 {
@@ -624,9 +635,10 @@ is_proof(const struct mu_state *state, const struct mu_state_history *entry)
     const bool needs_start = was_fenced_for(state, 0, entry);
 
     if (entry->op.interval_ms == 0 && mu_text_equal(entry->op.name, "monitor")) {
-        return !needs_start && (have_probes_differed(state, id) ||
-                                (is_packaged(entry) && entry->rc != MU_RC_NOT_RUNNING &&
-                                 has_earlier_monitor(state, id)));
+        return !needs_start && !repeats_negative_probe(state, entry) &&
+               (have_probes_differed(state, id) ||
+                (is_packaged(entry) && entry->rc != MU_RC_NOT_RUNNING &&
+                 has_earlier_monitor(state, id)));
     }
     if ((needs_start || !is_packaged(entry)) && repeats_probe(state, entry)) {
         return !needs_start && contradicts_probe(state, entry);
