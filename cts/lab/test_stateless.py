@@ -32,6 +32,7 @@ class Pair(LabTest):
             self.good(command)
         self.assertIn("all resources are stateless", self.tool("check").stdout)
         self.assertEqual(self.risk("node1"), ["notice"])
+        self.assertNotIn("problem", self.good("status").lower())
 
         meta = ("resource", "meta", "balancer")
         remedy = "muster resource meta balancer set stateless true"

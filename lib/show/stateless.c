@@ -39,8 +39,7 @@ risk_describe(const struct mu_state *state, const char *names, struct mu_diagnos
         lost ? mu_text_make(arena, "%s might also run on %s, if that node is only cut off", names,
                             lost)
              : mu_text_make(arena, "in a network split, %s can run on both sides", names);
-    risk->detail =
-        "clients then reach either node; the second instance is stopped when the split ends";
+    risk->detail = lost ? "a second instance is stopped when that node rejoins" : NULL;
 }
 
 const char *

@@ -41,8 +41,9 @@ struct page {
     const json_t *whole;  /* As the daemon has sent it. */
     const json_t *status; /* The same, or shortened; see status_fold.h. */
     size_t *next_same;    /* By problem: the next that is told with it, or 0. */
-    bool *is_repeated;    /* By problem: it is told with an earlier one. */
-    size_t problems_count; /* Problems that are not repeated. */
+    bool *is_repeated;    /* By problem: it is told with an earlier one, or in the heading. */
+    size_t problems_count; /* Problems that are neither repeated nor notices. */
+    bool has_verdict_problem;
     struct mu_index told;  /* Subjects of errors and warnings. */
     const struct mu_muster_status_view *view;
     struct mu_text_buffer *text;
@@ -95,6 +96,22 @@ problem_key(const json_t *problem, struct mu_arena *arena)
     return key.data;
 }
 
+static bool
+is_in_heading(const struct page *page, const json_t *problem)
+{
+    const char *verdict = mu_muster_status_verdict(page->status);
+
+    return verdict && !page->view->is_quiet && !page->view->is_full &&
+           mu_field_text_equals(problem, "what", "resilience") &&
+           mu_field_text_equals(problem, "text", verdict);
+}
+
+static bool
+is_notice(const json_t *problem)
+{
+    return mu_field_text_equals(problem, "severity", "notice");
+}
+
 static void
 read_problems(struct page *page)
 {
@@ -119,13 +136,15 @@ read_problems(struct page *page)
             page->next_same[last[first]] = i;
         }
         last[first] = i;
-        page->problems_count += !page->is_repeated[i];
+        if (is_in_heading(page, one)) {
+            page->is_repeated[i] = page->has_verdict_problem = true;
+        }
+        page->problems_count += !page->is_repeated[i] && !is_notice(one);
     }
     mu_index_init(&page->told, arena);
     json_array_foreach(json_object_get(page->whole, "problems"), i, one)
     {
-        if (mu_field_text(one, "what") && mu_field_text(one, "severity") &&
-            !mu_field_text_equals(one, "severity", "notice")) {
+        if (mu_field_text(one, "what") && mu_field_text(one, "severity") && !is_notice(one)) {
             (void)mu_index_add(&page->told, mu_field_text(one, "what"), 0);
         }
     }
@@ -213,6 +232,9 @@ write_header(const struct page *page)
     } else if (json_is_null(json_object_get(cluster, "verdict")) &&
                mu_field_text_equals(page->status, "health", "healthy")) {
         add_piece(page, &column, "failure tolerance unknown");
+    }
+    if (page->has_verdict_problem) {
+        add_piece(page, &column, "see: muster audit");
     }
     if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
         add_piece(page, &column, "fencing disabled");
@@ -311,23 +333,33 @@ write_steps(const struct page *page, const char *steps, unsigned column, unsigne
     }
 }
 
-/* Writes a problem, with all nodes or things that have the same one, unless it
- * has been written with an earlier one. */
+/* The age follows the first step, because a later one can end with a command. */
+static const char *
+problem_describe(const struct page *page, const json_t *problem)
+{
+    const char *when = age_of(page, mu_field_time_or(problem, "since", 0));
+    const char *rest = mu_field_text_or(problem, "text", "");
+    const char *first;
+
+    if (!when) {
+        return rest;
+    }
+    first = mu_steps_split_next(page->text->arena, &rest);
+    return mu_text_make(page->text->arena, "%s (%s%s)%s%s", first, when,
+                        page->view->is_utc ? "" : " ago", rest ? "; " : "", rest ? rest : "");
+}
+
+/* Writes a problem, with all nodes or things that have the same one. */
 static void
 write_problem(const struct page *page, const json_t *problems, size_t index)
 {
     const json_t *problem = json_array_get(problems, index);
     struct mu_text_buffer *text = page->text;
     const char *severity = mu_field_text(problem, "severity");
-    const char *sentence = mu_field_text(problem, "text");
-    const char *when;
+    const char *sentence = problem_describe(page, problem);
     bool is_mild = severity && strcmp(severity, "error") != 0;
-    const char *subject;
+    const char *subject = subject_of(page, problems, index);
 
-    if (page->is_repeated[index]) {
-        return;
-    }
-    subject = subject_of(page, problems, index);
     mu_text_buffer_append(text, "  ", 2);
     mu_table_paint(
         page->view->is_color, is_mild ? MU_TABLE_YELLOW : MU_TABLE_RED,
@@ -338,18 +370,14 @@ write_problem(const struct page *page, const json_t *problems, size_t index)
         mu_text_buffer_add(text, "   %lld similar problems, such as\n      ",
                            (long long)mu_field_number(problem, "folded"));
         write_steps(page, mu_text_make(text->arena, "%s: %s", mu_field_text(problem, "example"),
-                                       sentence ? sentence : ""), 6, 6);
+                                       sentence), 6, 6);
     } else {
         mu_text_buffer_append(text, "   ", 3);
-        write_steps(page, sentence ? sentence : "", 4 + mu_table_length(subject) + 3, 6);
+        write_steps(page, sentence, 4 + mu_table_length(subject) + 3, 6);
     }
     if (mu_field_text(problem, "next")) {
         mu_text_buffer_append(text, "      next: ", 12);
         write_steps(page, mu_field_text(problem, "next"), 12, 12);
-    }
-    when = age_of(page, mu_field_time_or(problem, "since", 0));
-    if (when) {
-        mu_text_buffer_add(text, "      since: %s%s\n", when, page->view->is_utc ? "" : " ago");
     }
     if (mu_field_text(problem, "clear")) {
         mu_text_buffer_add(text, "      clear with: %s\n", mu_field_text(problem, "clear"));
@@ -357,17 +385,20 @@ write_problem(const struct page *page, const json_t *problems, size_t index)
 }
 
 static void
-write_problems(const struct page *page)
+write_problems(const struct page *page, const char *heading, bool are_notices)
 {
     const json_t *problems = json_object_get(page->status, "problems");
     struct mu_text_buffer *text = page->text;
 
-    if (json_array_size(problems) == 0) {
-        return;
-    }
-    mu_table_paint(page->view->is_color, MU_TABLE_BOLD, "PROBLEMS", text);
-    mu_text_buffer_append(text, "\n", 1);
     for (size_t i = 0; i < json_array_size(problems); i++) {
+        if (page->is_repeated[i] || is_notice(json_array_get(problems, i)) != are_notices) {
+            continue;
+        }
+        if (heading) {
+            mu_table_paint(page->view->is_color, MU_TABLE_BOLD, heading, text);
+            mu_text_buffer_append(text, "\n", 1);
+            heading = NULL;
+        }
         write_problem(page, problems, i);
     }
 }
@@ -472,7 +503,7 @@ write_nodes(const struct page *page)
         row->cells[1].color = is_bad                  ? MU_TABLE_RED
                               : !is_online || is_calm ? MU_TABLE_YELLOW
                                                       : MU_TABLE_GREEN;
-        if (json_is_integer(count) && (is_online || is_bad)) {
+        if (json_is_integer(count) && (is_online || (is_bad && json_integer_value(count) > 0))) {
             row->cells[2].text = mu_text_make(
                 table.arena, "%d resource%s", (int)json_integer_value(count),
                 json_integer_value(count) == 1 ? "" : "s");
@@ -956,7 +987,8 @@ mu_muster_status_render(const json_t *status,
         write_header(&page);
         write_self_fencing(&page);
     }
-    write_problems(&page);
+    write_problems(&page, "PROBLEMS", false);
+    write_problems(&page, "NOTICES", true);
     if (!view->is_quiet) {
         mu_override_text_write(status, view, text);
         write_nodes(&page);
@@ -1048,6 +1080,25 @@ mu_muster_status_is_at_risk(const json_t *status)
     return mu_field_text_equals(status, "health", "healthy") && json_is_integer(count) &&
            json_integer_value(count) == 0 &&
            json_array_size(json_object_get(status, "nodes")) > 1;
+}
+
+const char *
+mu_muster_status_summarize_problems(const json_t *status, struct mu_arena *arena)
+{
+    const json_t *first = NULL;
+    size_t count = 0;
+
+    mu_field_foreach(one, status, "problems") {
+        first = !first || (is_notice(first) && !is_notice(one)) ? one : first;
+    }
+    mu_field_foreach(one, status, "problems") {
+        count += is_notice(one) == is_notice(first);
+    }
+    return first ? mu_text_make(arena, "%zu %s%s: %s: %s", count,
+                                is_notice(first) ? "notice" : "problem", count == 1 ? "" : "s",
+                                mu_field_text_or(first, "what", "cluster"),
+                                mu_field_text_or(first, "text", ""))
+                 : NULL;
 }
 
 const char *

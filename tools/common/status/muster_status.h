@@ -74,4 +74,7 @@ const char *mu_muster_status_device(const json_t *status, struct mu_arena *arena
 /* Returns the "counts" of a drill as text, such as "1 failed, 4 passed". */
 const char *mu_muster_status_drill_counts(const json_t *counts, struct mu_arena *arena);
 
+/* Returns the number of problems and the first one, or else the same for notices, or null. */
+const char *mu_muster_status_summarize_problems(const json_t *status, struct mu_arena *arena);
+
 #endif /* MU_TOOLS_COMMON_MUSTER_STATUS_H */

@@ -9,8 +9,7 @@ mu_muster_status_line_write(const json_t *status, struct mu_text_buffer *text)
 {
     static const char *const words[] = {"OK", "DEGRADED", "OUTAGE"};
     const json_t *cluster = json_object_get(status, "cluster");
-    const json_t *problems = json_object_get(status, "problems");
-    const json_t *first = json_array_get(problems, 0);
+    const char *problems = mu_muster_status_summarize_problems(status, text->arena);
     const char *name = mu_field_text(cluster, "name");
 
     mu_text_buffer_add(text, "CLUSTER %s: %s%s%s, %s",
@@ -24,11 +23,8 @@ mu_muster_status_line_write(const json_t *status, struct mu_text_buffer *text)
     if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
         mu_text_buffer_add(text, ", fencing disabled");
     }
-    if (first) {
-        mu_text_buffer_add(
-            text, ", %zu problem%s: %s: %s", json_array_size(problems),
-            json_array_size(problems) == 1 ? "" : "s",
-            mu_field_text(first, "what"), mu_field_text(first, "text"));
+    if (problems) {
+        mu_text_buffer_add(text, ", %s", problems);
     }
     mu_text_buffer_append(text, "\n", 1);
 }

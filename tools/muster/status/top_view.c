@@ -89,7 +89,7 @@ add_header(struct screen *screen)
         mu_field_text(cluster, "waiting_for") ? NULL : mu_field_text(status, "health");
     const char *coordinator = mu_field_text(cluster, "coordinator");
     const char *armed = mu_self_fencing_text_armed_count(status, screen->arena);
-    size_t problems = json_array_size(json_object_get(screen->listed, "problems"));
+    const char *problems = mu_muster_status_summarize_problems(screen->listed, screen->arena);
     struct mu_text_buffer text;
 
     if (screen->input->trouble) {
@@ -120,13 +120,8 @@ add_header(struct screen *screen)
     if (coordinator) {
         mu_text_buffer_add(&text, "   coordinator %s", coordinator);
     }
-    if (problems > 0) {
-        const json_t *first =
-            json_array_get(json_object_get(screen->listed, "problems"), 0);
-
-        mu_text_buffer_add(&text, "   %zu problem%s: %s: %s", problems,
-                           problems == 1 ? "" : "s", word_of(first, "what"),
-                           word_of(first, "text"));
+    if (problems) {
+        mu_text_buffer_add(&text, "   %s", problems);
     } else {
         mu_text_buffer_add(&text, "   %s",
                            mu_field_is_true(cluster, "idle") ? "idle" : "busy");
