@@ -55,7 +55,7 @@ REGRESSIONS = (
     175974,  # A ticket makes a remote node unclean.
     197291, 405047,  # Scores change after the placement.
     177997, 199098,  # A member has no node, but its group has.
-    170319, 192898, 197398, 400176,  # Whether preferences for a promotion count.
+    170319, 186753, 192898, 197398, 400176,  # Whether preferences for a promotion count.
     146059, 146334,  # A restless resource is restrained.
     400029, 400200,  # The members of a group are not colocated.
 )

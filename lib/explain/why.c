@@ -101,7 +101,7 @@ is_wish(const struct mu_why *why, const struct mu_plan_reason *reason,
 }
 
 /* A member without a node is promoted with its group. An instance can also lose its node after the
- * promotion scores were computed; those on the node 'asked' count then. */
+ * promotion scores were computed; those on the node 'asked' count then, or else its own. */
 static bool
 heeds_wishes(const struct mu_why *why, uint32_t instance, uint32_t asked)
 {
@@ -112,6 +112,10 @@ heeds_wishes(const struct mu_why *why, uint32_t instance, uint32_t asked)
     uint32_t node = placed == MU_PLAN_NONE ? asked : placed;
     int32_t sum = 0;
 
+    for (uint32_t i = about->reason_first; node == MU_PLAN_NONE && i != MU_PLAN_NONE;
+         i = why->plan->reasons[i].next) {
+        node = why->plan->reasons[i].is_promotion ? why->plan->reasons[i].node : node;
+    }
     for (uint32_t from = instance; node != MU_PLAN_NONE && from != MU_PLAN_NONE;
          from = why->plan->instances[from].parent) {
         for (uint32_t i = why->plan->instances[from].reason_first;
