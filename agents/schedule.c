@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <syslog.h>
 #include <unistd.h>
 
@@ -184,14 +185,16 @@ parameters_read(struct agent *agent, const struct mu_zone_database *zones)
     return OCF_SUCCESS;
 }
 
-/* The lock lasts until the process exits. */
+/* The lock lasts until the process exits. No monitor would see one on a deleted file. */
 static bool
 lock_take(const char *path)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    struct stat status;
 
-    return fd >= 0 && fcntl(fd, F_SETLK, &lock) == 0;
+    return fd >= 0 && fcntl(fd, F_SETLK, &lock) == 0 && fstat(fd, &status) == 0 &&
+           status.st_nlink > 0;
 }
 
 /* Runs the timer process. A byte on 'ready' signals that it holds the lock. */
@@ -244,6 +247,20 @@ start(struct agent *agent)
                                          agent->locks[0]);
 }
 
+/* The schedule might have been deleted. On a full disk the files stay, for the next start. */
+static void
+locks_remove(const struct agent *agent)
+{
+    struct statvfs disk;
+
+    for (int i = 0; i < MU_SCHEDULE_FORMS_COUNT; i++) {
+        if (statvfs(agent->locks[i], &disk) == 0 && disk.f_bavail > 0 &&
+            (disk.f_files == 0 || disk.f_favail > 0) && lock_take(agent->locks[i])) {
+            (void)unlink(agent->locks[i]);
+        }
+    }
+}
+
 /* The process first: without it no run starts here any more. The timeout of the operation
  * is the deadline. */
 static int
@@ -260,6 +277,7 @@ stop(const struct agent *agent)
             mu_schedule_loop_sleep(POLL_MS);
         }
     }
+    locks_remove(agent);
     return OCF_SUCCESS;
 }
 

@@ -100,6 +100,7 @@ class Commands(LabTest):
         self.lab.wait(lambda: series() == ["grown@node1", "grown@node2"], "a run on each node")
         self.good("resource", "stop", "spread")
         self.lab.wait(lambda: timers() == "0", "no timer is left")
+        self.lab.wait(lambda: not self.lab.files("node1", "/var/lib/muster/schedules/grown*"), "no lock is left")
 
     def test_a_job_that_cannot_start_makes_it_overdue(self):
         self.lab.wait(lambda: self.row("wide")["state"] == "overdue", "it is overdue")
