@@ -95,7 +95,9 @@ class Debian(unittest.TestCase):
             machine.run(undo)
         self.one.run(f"echo hostnossl all all all reject >>{HBA}")
         self.assertIn('begin with "hostssl', self.one.run(f"{PROTECT} --ip {VIP} --dry-run 2>&1"))
-        self.one.run(f"sed -i '$d' {HBA}")
+        self.one.run(f"sed -i '$d' {HBA}; printf '# more\\rjit = off\\n' >>{ETC}/postgresql.conf")
+        self.assertIn("carriage return", self.one.run(f"{PROTECT} --ip {VIP} --dry-run 2>&1"))
+        self.one.run(f"sed -i '$d' {ETC}/postgresql.conf")
         preview = self.one.run(f"{PROTECT} --ip {VIP} --dry-run 2>&1")
         for text in ("admits clients", "fsync = off", "start.conf", "postgresql.auto.conf",
                      "restart the database"):

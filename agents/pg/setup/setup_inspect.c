@@ -289,6 +289,12 @@ clients_check(struct mu_pg_setup *setup)
 static void
 risks_check(struct mu_pg_setup *setup)
 {
+    if (fnmatch("*\r[!\r\n]*", mu_pg_load(setup, mu_pg_get_config(setup)), 0) == 0) {
+        mu_pg_append(
+            setup, "warnings",
+            "PostgreSQL might ignore settings in %s, because a line ends with a carriage return alone; save the file with LF line ends",
+            mu_pg_get_config(setup));
+    }
     for (char **path = mu_pg_glob(setup, setup->pgdata, MU_PG_DATABASES_GLOB); *path; path++) {
         long oid = strtol(basename(*path), NULL, 10);
         const char *sql =
