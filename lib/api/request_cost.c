@@ -88,7 +88,8 @@ mu_request_cost_is_view_cheap(const struct mu_state *state, const struct mu_api_
 static bool
 is_cluster_small(const struct mu_state *state, const struct mu_request_kind *kind)
 {
-    const size_t unread = strcmp(kind->name, "state") == 0 ? 0 : state->jobs.ends_count;
+    /* Only the raw state contains the finished jobs. */
+    const size_t unread = kind->is_raw ? 0 : state->jobs.ends_count;
     size_t resources = state->config ? state->config->resources_count : 0;
 
     /* A clone has an instance for each node. */
