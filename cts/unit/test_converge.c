@@ -30,7 +30,7 @@ static struct mu_arena arena;
     "<expression id='e' attribute='home' operation='defined'/></rule></rsc_location>"
 #define ONLINE "in_ccm='true' crmd='online' join='member' expected='member'"
 
-enum { CONTRADICTION, CAPACITY, LOAD, LOOP, GUEST, SHAPES, PLANS_MAX = 16 };
+enum { CONTRADICTION, CAPACITY, LOAD, LOOP, DOUBLE_LOOP, GUEST, SHAPES, PLANS_MAX = 16 };
 
 static const struct {
     const char *resources;
@@ -43,6 +43,9 @@ static const struct {
                   WITH("web", "db", "100")},
     [LOAD] = {PRIMITIVE("other", "") PRIMITIVE("web", "") PRIMITIVE("db", ""), ORDER("db", "web")},
     [LOOP] = {PRIMITIVE("db", "") PRIMITIVE("web", ""), ORDER("db", "web") ORDER("web", "db")},
+    [DOUBLE_LOOP] = {PRIMITIVE("db", "") PRIMITIVE("web", ""),
+                     ORDER("db", "web")
+                         ORDER("web", "db") "<rsc_order id='again' first='web' then='db'/>"},
     [GUEST] = {PRIMITIVE("db", "") PRIMITIVE("web", META("web", "remote-node", "guest")),
                ORDER("db", "web")},
 };
