@@ -14,6 +14,7 @@
 #include "tools/common/config/validate.h"
 #include "tools/common/preview/job_loss.h"
 #include "tools/muster/commands.h"
+#include "whatif/oscillation.h"
 
 static int
 snapshot_read(struct mu_tool *tool, const char *path, struct mu_span cib,
@@ -178,7 +179,14 @@ run(struct mu_simulation *simulation, const char *path, struct mu_span cib,
             }
             (void)mu_tool_answer(tool, answer);
         } else {
+            const char *restraint =
+                mu_oscillation_predict(&tool->arena, simulation->snapshot,
+                                       mu_sched_plan(&tool->arena, simulation->snapshot, 0));
+
             mu_muster_simulate_print(simulation->snapshot, plan);
+            if (restraint) {
+                mu_tool_warn(tool, "a cluster would deviate from this plan or the next: %s", restraint);
+            }
         }
     }
     return code;
