@@ -282,7 +282,10 @@ class Data(unittest.TestCase):
         self.assert_serves(self.two, True, self.one)
         self.hook("unit-stop", "sh /opt/change", self.two)
         self.hook("volume-stop", KILL_JOB, self.two)
+        self.one.run("muster resource meta shop-service set maintenance false")
         self.kill_at("switch-out", UNPROTECT, self.two)
+        resources = json.loads(self.one.run("muster api status"))["resources"]
+        self.assertEqual([one["managed"] for one in resources if one["id"] == "shop-service"], [False])
         self.refused(PROTECT, 'first run "muster unprotect shop"')
         self.kill_at("release", UNPROTECT, self.two)
         self.one.run(f"{AS_HELPER} {UNPROTECT} --wait")

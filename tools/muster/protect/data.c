@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/path.h"
+#include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/field.h"
 
 bool
@@ -55,11 +56,16 @@ static int
 hold_add(struct mu_cib_edit *edit, void *context)
 {
     const struct mu_protect *protect = context;
-    const int code = mu_protect_write_value(
-        edit, protect->name, (struct mu_edit_value){MU_EDIT_META, "maintenance", "true"});
+    struct mu_report report;
 
-    return code || mu_protect_find_object(edit->doc, protect->data->hold_id)
-               ? code
+    /* An earlier maintenance of one member leaves a value that would override the group's. */
+    mu_report_init(&report, &edit->tool->arena);
+    if (mu_edit_maintenance(edit->doc, protect->name, true, &report) < 0) {
+        mu_diagnostic_report(edit->tool, NULL, "", &report, true);
+        return MU_TOOL_FAILED;
+    }
+    return mu_protect_find_object(edit->doc, protect->data->hold_id)
+               ? MU_TOOL_OK
                : mu_protect_apply_crm(edit, "location %s %s rule -inf: #uname ne \"%s\"",
                                       protect->data->hold_id, protect->name,
                                       protect->takeover.holder->name);
