@@ -286,31 +286,32 @@ is_starting(const struct mu_sched_resource *resource)
                : MU_ANY(child, resource->children, resource->children_count, is_starting(*child));
 }
 
-/* The search for a loop names only one of several constraints between the same services. */
-static bool
-is_part_of_loop(const struct mu_restraints *restraints, uint32_t order,
-                const struct mu_ordering *ordering)
+/* The search for a loop names only one of several constraints between the same resources. */
+static void
+parallel_orderings_relax(struct mu_sched *sched, const struct mu_ordering *named)
 {
-    return restraints->is_in_loop[order] ||
-           (ordering->then_resource &&
-            is_marked(restraints->is_sticky, ordering->first_resource->config) &&
-            is_marked(restraints->is_sticky, ordering->then_resource->config));
+    for (size_t i = 0; i < sched->orderings.count; i++) {
+        struct mu_ordering *one = &sched->orderings.items[i];
+
+        if (one->id && one->first_resource == named->first_resource &&
+            one->then_resource == named->then_resource) {
+            one->flags &= ~(uint32_t)MU_ORDER_FIRST_IMPLIES_THEN;
+        }
+    }
 }
 
 /* In a loop, each start would restart what has just been started. A restart still propagates. */
 void
 mu_converge_relax_orderings(struct mu_sched *sched, const struct mu_restraints *restraints)
 {
-    const struct mu_config *config = sched->config;
+    for (uint32_t k = 0; restraints->is_in_loop && k < sched->config->orders_count; k++) {
+        for (size_t i = 0; restraints->is_in_loop[k] && i < sched->orderings.count; i++) {
+            const struct mu_ordering *ordering = &sched->orderings.items[i];
 
-    for (size_t i = 0; restraints->is_in_loop && i < sched->orderings.count; i++) {
-        struct mu_ordering *ordering = &sched->orderings.items[i];
-
-        if (ordering->id && ordering->first_resource && is_starting(ordering->first_resource) &&
-            MU_ANY(one, config->orders, config->orders_count,
-                   mu_text_equal(ordering->id, one->id) &&
-                       is_part_of_loop(restraints, (uint32_t)(one - config->orders), ordering))) {
-            ordering->flags &= ~(uint32_t)MU_ORDER_FIRST_IMPLIES_THEN;
+            if (mu_text_equal_or_null(ordering->id, sched->config->orders[k].id) &&
+                ordering->first_resource && is_starting(ordering->first_resource)) {
+                parallel_orderings_relax(sched, ordering);
+            }
         }
     }
 }
