@@ -11,6 +11,8 @@ enum { PREPARE_MS = 30000, SERVER_MS = 300000, LEAVE_MS = 2000, POLL_MS = 5 };
 static struct {
     int64_t waiting_ms; /* Since when; 0: there is no request. */
     int64_t deadline_ms;
+    int64_t replay_deadline_ms; /* For has_replayed_limits(), like the position. 0: not set. */
+    uint64_t replay_position;
     mu_pg_nodes holders; /* Before the restart. */
     bool had_data, was_streaming, was_deferred;
 } restart;
@@ -59,7 +61,6 @@ primary_restart(struct mu_pg_agent *agent)
     is_ok = mu_pg_process_stop_server(agent, MU_PG_TOOL_MS) && mu_pg_start_launch(agent) &&
             readiness_await(agent);
     mu_pg_set_flag(agent, "expected", true);
-    mu_pg_set_flag(agent, "restarting", false);
     memset(agent->peers, 0, sizeof(agent->peers));
     mu_pg_sql_close(&agent->checkpoint);
     agent->facts.progress = (struct mu_pg_progress){0};
@@ -109,8 +110,10 @@ has_returned(const struct mu_pg_facts *facts)
         return facts->server.is_responding &&
                !(restart.holders & facts->cluster.online & ~facts->self & ~facts->peers.near);
     }
-    return facts->server.is_responding && (facts->server.is_streaming || !restart.was_streaming) &&
-           !(restart.holders & facts->self & ~(holders & facts->cluster.promotable));
+    return facts->server.is_responding &&
+           (!restart.was_streaming ||
+            (facts->server.is_streaming &&
+             !(restart.holders & facts->self & ~(holders & facts->cluster.promotable))));
 }
 
 /* A standby that did not stream before can need the restart of the primary, so only its start
@@ -128,6 +131,20 @@ result_publish(struct mu_pg_agent *agent, const char *error)
         (void)turn_publish(agent, MU_PG_TURN_FAILED,
                            error ? error : "replication has not resumed; run \"muster status\"");
     }
+}
+
+/* The lower limits of the restarted primary reach a standby's control file only through the WAL. */
+static bool
+has_replayed_limits(const struct mu_pg_server_facts *server, int64_t now_ms)
+{
+    if (restart.replay_deadline_ms == 0) {
+        restart.replay_deadline_ms = now_ms + PREPARE_MS;
+        restart.replay_position = UINT64_MAX;
+    }
+    if (server->is_streaming && restart.replay_position == UINT64_MAX) {
+        restart.replay_position = server->position + server->lag;
+    }
+    return server->position >= restart.replay_position || now_ms > restart.replay_deadline_ms;
 }
 
 bool
@@ -152,6 +169,11 @@ mu_pg_restart_update(struct mu_pg_agent *agent, const char *error)
     }
     restart.waiting_ms = restart.waiting_ms ? restart.waiting_ms : now_ms;
     next = mu_pg_turn_decide(&agent->facts, &agent->names, now_ms - restart.waiting_ms);
+    if (turn == MU_PG_TURN_DEFERRED && next == MU_PG_TURN_RUNNING &&
+        !has_replayed_limits(&agent->facts.server, now_ms)) {
+        return false;
+    }
+    restart.replay_deadline_ms = 0;
     if (next == turn || !turn_publish(agent, next, NULL)) {
         return false;
     }
@@ -163,6 +185,8 @@ mu_pg_restart_update(struct mu_pg_agent *agent, const char *error)
     if (!server_restart(agent)) {
         (void)turn_publish(agent, MU_PG_TURN_FAILED, agent->error.text);
     }
+    /* From now on, a failed monitor can end this process. */
+    mu_pg_set_flag(agent, "restarting", false);
     agent->active_ms = mu_clock_now().ms;
     restart.deadline_ms =
         agent->active_ms + (agent->facts.server.role == MU_PG_PRIMARY ? PREPARE_MS : SERVER_MS);
