@@ -15,6 +15,7 @@ from postgresql import BINDIR, CLONE, DATA, LOCAL, PRIMITIVE, STATE, PostgresqlT
 class Rejoin(PostgresqlTest):
     def test_a_switchover_and_a_restart_need_no_repair(self):
         for node in self.standbys[0], self.primary:
+            self.await_attribute(node, "replication-state", "sync")
             self.good("resource", "move", CLONE, node)
             self.recover()
             self.assertEqual(self.primary, node)

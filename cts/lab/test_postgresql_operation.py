@@ -105,7 +105,11 @@ class Failures(QuorumTest):
         blocked, free = self.standbys
         self.database.execute(self.primary, "create table report ()")
         self.lab.wait(lambda: self.database.query(blocked, "select count(*) from report"), "the table exists")
-        self.database.query(blocked, "select count(*), pg_sleep(600) from report", 1)
+
+        def is_locked():
+            self.database.query(blocked, "select count(*), pg_sleep(600) from report", 1)
+            return self.database.query(blocked, "select 1 from pg_stat_activity where wait_event = 'PgSleep'")
+        self.lab.wait(is_locked, "a query holds the table")
         self.database.execute(self.primary, "drop table report")
         self.await_attribute(blocked, "master", "96")
         self.assertEqual(self.fail_over(), free)
@@ -215,7 +219,8 @@ class Settings(QuorumTest):
         self.assertIn("would cut off", self.reload(node=self.standbys[0]).stderr)
         self.revert(self.standbys[0])
         self.database.execute(primary, "create unlogged table cache as select 7")
-        self.await_attribute(primary, "replication-loss", "unlogged")
+        for text in "unlogged", "feed":
+            self.await_attribute(primary, "replication-loss", text)
         done = self.done("resource", "move", CLONE, self.standbys[0], "--dry-run")
         self.assertRegex(done.stdout + done.stderr, "leaves behind.*unlogged tables.*slots feed")
         for verbs in ["restart"], ["stop", "start"]:
