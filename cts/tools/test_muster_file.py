@@ -273,8 +273,6 @@ class FileTest(OnFile):
             shown = self.good("-F", "--dry-run", "--format", form, "configure",
                               "colocation", "two", "inf:", "web", "db")
             self.assertIn("restarted endlessly", " ".join(shown.split()))
-        self.good("-F", "configure", "colocation", "two", "inf:", "web", "db")
-        self.assertIn("would deviate", self.run_tool("simulate").stderr)
 
     @needs_agents
     def test_the_recommended_timeout_is_that_of_the_check_level(self):

@@ -14,7 +14,6 @@
 #include "tools/common/config/validate.h"
 #include "tools/common/preview/job_loss.h"
 #include "tools/muster/commands.h"
-#include "whatif/oscillation.h"
 
 static int
 snapshot_read(struct mu_tool *tool, const char *path, struct mu_span cib,
@@ -147,20 +146,6 @@ events_run(struct mu_simulation *simulation, int argc, char **argv,
     return code;
 }
 
-/* The printed plan is the bare one, which can restart resources endlessly. */
-static void
-restraint_warn(struct mu_tool *tool, const struct mu_snapshot *snapshot)
-{
-    const struct mu_plan *plan = mu_sched_plan(&tool->arena, snapshot, 0);
-    const char *restraint = plan->oscillation
-                                ? plan->oscillation
-                                : mu_oscillation_predict(&tool->arena, snapshot, plan);
-
-    if (restraint) {
-        mu_tool_warn(tool, "a cluster would deviate from this plan or the next: %s", restraint);
-    }
-}
-
 /* 'path' is where 'cib' was read, null: in the cluster. */
 static int
 run(struct mu_simulation *simulation, const char *path, struct mu_span cib,
@@ -194,7 +179,6 @@ run(struct mu_simulation *simulation, const char *path, struct mu_span cib,
             (void)mu_tool_answer(tool, answer);
         } else {
             mu_muster_simulate_print(simulation->snapshot, plan);
-            restraint_warn(tool, simulation->snapshot);
         }
     }
     return code;
