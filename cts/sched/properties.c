@@ -10,6 +10,7 @@
 #include "cts/sched/interrupted.h"
 #include "model/inactive.h"
 #include "model/params.h"
+#include "sched/damper.h"
 #include "sched/sched.h"
 #include "whatif/audit_remote.h"
 #include "whatif/inject.h"
@@ -17,7 +18,7 @@
 enum {
     PLANS_MAX = 2, /* Until nothing is left to be done. */
     SETTLED_PLANS_MAX = 8, /* Likewise, if the plans need not be exact. */
-    STEPS_MAX = 24, /* Plans that are interrupted after one step. */
+    STEPS_MAX = 256, /* Plans that are interrupted after one step. */
     WORST_MAX = 3, /* Actions of a plan of which each may fail. */
     SHOWN_MAX = 4, /* Of what is wrong. */
 };
@@ -34,6 +35,7 @@ struct look {
     uint64_t *before;  /* A row of bits for each action: which come before. */
     uint32_t row_size; /* In words. */
     struct mu_text_buffer *found;
+    struct mu_damper *damper; /* Null while no plan is interrupted. */
 };
 
 static bool order_check(struct look *look);
@@ -100,6 +102,9 @@ plan_check(struct look *look, const struct mu_snapshot *snapshot, unsigned flags
 
     look->snapshot = snapshot;
     look->plan = mu_sched_plan(look->arena, snapshot, flags);
+    if (look->damper) {
+        look->plan = mu_damper_apply(look->damper, look->arena, snapshot, 0, look->plan);
+    }
     if (getenv("MUSTER_TRACE_PLANS")) {
         plan_trace(look);
     }
@@ -191,13 +196,14 @@ settled_check(struct look *look, const struct mu_snapshot *now)
 static void
 steps_check(struct look *look, const struct mu_snapshot *now)
 {
+    look->damper = mu_damper_new(look->arena);
     for (unsigned steps = 0;
          plan_check(look, time_advance(look->arena, now), 0) && !is_quiet(look->plan); steps++) {
-        struct look other = *look;
+        struct look other = {.arena = look->arena, .found = look->found};
         struct mu_interruption next;
 
         if (steps == STEPS_MAX) {
-            (void)settled_check(look, now);
+            mu_text_buffer_add(look->found, "interrupted: not settled after %u steps\n", steps);
             return;
         }
         next = mu_interrupted_step(look->arena, look->snapshot, look->plan, steps);

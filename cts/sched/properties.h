@@ -9,7 +9,7 @@
  *              may be, or started where it has not been stopped.
  * permuted     The same cluster written down in another order has the same plan.
  * settled      A few plans later, nothing is left to be done.
- * interrupted  That is also so if a new plan follows each of the first steps, as after unrelated
+ * interrupted  That is also so if a new plan follows every step, as after unrelated
  *              events. A plan knows the operations in flight, and does not repeat them.
  *
  * A later plan may correct an earlier one. Stickiness, load and influence count only for active

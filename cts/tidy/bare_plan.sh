@@ -23,7 +23,7 @@ restrict() {
 # "muster simulate FILE" prints the transition that is compared with Pacemaker's.
 restrict 'MU_SCHED_BARE' 'lib/sched/|tools/pcmk/|tools/muster/simulate/simulate\.c|cts/sched/' \
     'the bare plan is only for Pacemaker-compatible output and conformance tests'
-restrict '"sched/(bare|converge|probe_gate|replan|start_delay|switchover)\.h"' 'lib/sched/|cts/unit/' \
+restrict '"sched/(bare|converge|probe_gate|replan|stages|start_delay|switchover)\.h"' 'lib/sched/|cts/unit/' \
     'only the entry point may run a stage of the scheduler'
 restrict '\<mu_sched_run\>' 'lib/sched/|lib/explain/annotate\.c' \
     'call mu_sched_plan() or mu_annotate_plan()'

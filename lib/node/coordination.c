@@ -13,6 +13,7 @@
 #include "replica/omission.h"
 #include "replica/remotes.h"
 #include "replica/runner.h"
+#include "sched/damper.h"
 #include "sched/sched.h"
 
 static const int64_t TICK_MS = 1000;
@@ -368,7 +369,13 @@ is_plan_due(const struct mu_core *core)
 static const struct mu_plan *
 plan_compute(struct mu_core *core, const struct mu_snapshot *snapshot)
 {
-    const struct mu_plan *plan = mu_sched_plan(&core->coordination.plan_arena, snapshot, 0);
+    struct mu_arena *arena = &core->coordination.plan_arena;
+    const struct mu_plan *plan =
+        mu_damper_apply(core->coordination.damper, arena, snapshot, core->state.config_index,
+                        mu_sched_plan(arena, snapshot, 0));
+    const struct mu_digest oscillation =
+        plan->oscillation ? mu_digest_of(plan->oscillation, strlen(plan->oscillation))
+                          : (struct mu_digest){0};
 
     if (plan->suspension && !core->coordination.is_suspended) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_PLAN, "%s", plan->warnings[0]);
@@ -377,9 +384,10 @@ plan_compute(struct mu_core *core, const struct mu_snapshot *snapshot)
     }
     core->coordination.is_suspended = plan->suspension != NULL;
     core->coordination.suspended_version = core->state.version;
-    if (plan->oscillation) {
+    if (plan->oscillation && !mu_digest_is_equal(oscillation, core->coordination.oscillation)) {
         mu_core_trace(core, MU_TRACE_ERROR, MU_TOPIC_PLAN, "%s", plan->oscillation);
     }
+    core->coordination.oscillation = oscillation;
     return plan;
 }
 

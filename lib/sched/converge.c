@@ -13,8 +13,8 @@ enum {
     TAIL_ROUNDS = 4, /* The last plans stand for a cycle that is longer than the forecast. */
 };
 
-static bool
-is_state_change(const struct mu_action *action)
+bool
+mu_converge_is_state_change(const struct mu_action *action)
 {
     return action->kind != MU_ACTION_PSEUDO && !action->in_flight &&
            action->task != MU_TASK_NOTIFY && action->task != MU_TASK_MONITOR &&
@@ -28,6 +28,12 @@ is_disruption(const struct mu_action *action)
            action->primitive != MU_PLAN_NONE &&
            (action->task == MU_TASK_STOP || action->task == MU_TASK_DEMOTE ||
             action->task == MU_TASK_MIGRATE_TO);
+}
+
+bool
+mu_converge_is_avoidable(const struct mu_action *action)
+{
+    return is_disruption(action) && !action->is_unavoidable;
 }
 
 static bool
@@ -51,8 +57,7 @@ mu_converge_is_disruptive(struct mu_arena *arena, const struct mu_config *config
     const uint32_t *ties;
     bool *has_cause;
 
-    if (!MU_ANY(one, plan->actions, plan->actions_count,
-                is_disruption(one) && !one->is_unavoidable)) {
+    if (!MU_ANY(one, plan->actions, plan->actions_count, mu_converge_is_avoidable(one))) {
         return false;
     }
     ties = mu_ties_find(arena, config);
@@ -71,7 +76,8 @@ static bool
 is_last(const struct mu_plan *plan)
 {
     return !MU_ANY(one, plan->actions, plan->actions_count,
-                   is_state_change(one) || (one->task == MU_TASK_MONITOR && !one->op.interval_ms));
+                   mu_converge_is_state_change(one) ||
+                       (one->task == MU_TASK_MONITOR && !one->op.interval_ms));
 }
 
 static bool
@@ -122,7 +128,7 @@ mu_converge_find_restless(struct mu_arena *arena, const struct mu_config *config
         for (uint32_t k = 0; k < forecast->plans[i]->actions_count; k++) {
             const struct mu_action *action = &forecast->plans[i]->actions[k];
 
-            if (is_state_change(action) && action->primitive != MU_PLAN_NONE) {
+            if (mu_converge_is_state_change(action) && action->primitive != MU_PLAN_NONE) {
                 is_restless =
                     is_restless ? is_restless : mu_arena_new(arena, bool, config->resources_count);
                 is_restless[action->primitive] = true;
@@ -132,17 +138,23 @@ mu_converge_find_restless(struct mu_arena *arena, const struct mu_config *config
     return is_restless;
 }
 
-/* A promoted instance counts twice. */
-static uint32_t
+int32_t
+mu_converge_weigh(const struct mu_plan_placement *place)
+{
+    if (place->node == MU_PLAN_NONE) {
+        return 0;
+    }
+    return place->role == MU_ROLE_PROMOTED ? 2 : 1;
+}
+
+static int32_t
 active_count(const struct mu_plan *plan, const bool *is_restless)
 {
-    uint32_t count = 0;
+    int32_t count = 0;
 
     for (uint32_t i = 0; i < plan->before_count; i++) {
-        const struct mu_plan_placement *place = &plan->before[i];
-
-        if (is_marked(is_restless, place->primitive) && place->node != MU_PLAN_NONE) {
-            count += place->role == MU_ROLE_PROMOTED ? 2 : 1;
+        if (is_marked(is_restless, plan->before[i].primitive)) {
+            count += mu_converge_weigh(&plan->before[i]);
         }
     }
     return count;
@@ -166,7 +178,7 @@ mu_converge_is_futile(const struct mu_converge_forecast *forecast, const bool *i
     const struct mu_plan *plan = forecast->plans[0];
     const unsigned first = cycle_find(forecast);
     const struct mu_plan *const *cycle = &forecast->plans[first];
-    const uint32_t active = active_count(plan, is_restless);
+    const int32_t active = active_count(plan, is_restless);
 
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
@@ -185,7 +197,7 @@ mu_converge_is_futile(const struct mu_converge_forecast *forecast, const bool *i
 static bool
 is_work_missing(const struct mu_plan *plan, const struct mu_action *action, const bool *is_frozen)
 {
-    return is_state_change(action) && !is_marked(is_frozen, action->primitive) &&
+    return mu_converge_is_state_change(action) && !is_marked(is_frozen, action->primitive) &&
            !MU_ANY(one, plan->actions, plan->actions_count,
                    one->task == action->task && one->primitive == action->primitive &&
                        (one->node == action->node || one->task == MU_TASK_START));
@@ -206,7 +218,7 @@ mu_converge_keeps_other_work(struct mu_arena *arena, const struct mu_plan *plan,
     mu_plan_propagate(plan, awaited);
     return !MU_ANY(one, plan->actions, plan->actions_count,
                    is_work_missing(frozen, one, is_restless) ||
-                       (awaited[one - plan->actions] && is_state_change(one) &&
+                       (awaited[one - plan->actions] && mu_converge_is_state_change(one) &&
                         !is_marked(is_restless, one->primitive)));
 }
 
@@ -246,14 +258,17 @@ mu_converge_restrain(struct mu_sched *sched, const struct mu_restraints *restrai
     const bool *is_reported = restraints->is_frozen ? restraints->is_frozen : restraints->is_sticky;
     const char *id = NULL;
 
-    for (size_t i = 0; is_reported && i < sched->resources.count; i++) {
+    for (size_t i = 0; (is_reported || restraints->is_postponed) && i < sched->resources.count;
+         i++) {
         struct mu_sched_resource *resource = sched->resources.items[i];
 
         if (is_marked(restraints->is_sticky, resource->config) &&
             resource->stickiness < STICKINESS) {
             resource->stickiness = STICKINESS;
         }
-        if (is_marked(restraints->is_frozen, resource->config) && resource->is_managed) {
+        if ((is_marked(restraints->is_frozen, resource->config) ||
+             is_marked(restraints->is_postponed, resource->config)) &&
+            resource->is_managed) {
             resource->is_frozen = true;
             resource->is_managed = false;
         }

@@ -22,7 +22,8 @@ struct mu_sched;
 struct mu_restraints {
     const bool *is_sticky;
     const bool *is_frozen;
-    const bool *is_in_loop; /* Per order constraint instead. */
+    const bool *is_postponed; /* Frozen by damper.h. */
+    const bool *is_in_loop;   /* Per order constraint instead. */
 };
 
 /* A plan and its successors. */
@@ -31,6 +32,15 @@ struct mu_converge_forecast {
     unsigned count;
     bool is_stepwise; /* An event interrupts each plan after its first step. */
 };
+
+/* Returns whether 'action' has yet to begin, and changes a resource or a node. */
+bool mu_converge_is_state_change(const struct mu_action *action);
+
+/* Returns whether 'action' disrupts an instance that could stay as it is. */
+bool mu_converge_is_avoidable(const struct mu_action *action);
+
+/* Returns 0 for a stopped instance, 2 for a promoted one, and otherwise 1. */
+int32_t mu_converge_weigh(const struct mu_plan_placement *place);
 
 /* Returns whether 'plan' disrupts a healthy service. Otherwise it needs no forecast. */
 bool mu_converge_is_disruptive(struct mu_arena *arena, const struct mu_config *config,

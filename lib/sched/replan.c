@@ -86,7 +86,9 @@ forecast_run(const struct request *request, const struct mu_snapshot *snapshot,
 
     mu_arena_init(&scratch, SIZE_MAX);
     for (;;) {
-        struct request trial = {&scratch, MU_SCHED_AHEAD, .budget = request->budget};
+        struct request trial = {&scratch, MU_SCHED_AHEAD,
+                                .restraints.is_postponed = request->restraints.is_postponed,
+                                .budget = request->budget};
         struct mu_snapshot *later;
 
         forecast.plans[forecast.count++] = plan;
@@ -144,7 +146,8 @@ stable_plan_make(struct request *request, const struct mu_snapshot *snapshot)
         verdict = forecast_run(request, snapshot, plan, sticky_plan_make, false);
     }
     if (verdict.is_restless && request->is_precaution) {
-        request->restraints = (struct mu_restraints){0};
+        request->restraints =
+            (struct mu_restraints){.is_postponed = request->restraints.is_postponed};
         return plan_make(request, snapshot);
     }
     if (!verdict.is_futile) {
@@ -179,10 +182,11 @@ switchovers_apply(const struct request *request, const struct mu_snapshot *snaps
 
 const struct mu_plan *
 mu_replan_run(struct mu_arena *arena, const struct mu_snapshot *snapshot, unsigned flags,
-              const struct mu_sched_annotator *annotator)
+              const struct mu_sched_annotator *annotator, const bool *is_postponed)
 {
     int64_t budget = STEPS_BUDGET;
-    struct request request = {arena, flags, annotator, .budget = &budget};
+    struct request request = {arena, flags, annotator, .restraints.is_postponed = is_postponed,
+                              .budget = &budget};
 
     return flags & (MU_SCHED_BARE | MU_SCHED_STATE)
                ? plan_make(&request, snapshot)

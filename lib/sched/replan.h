@@ -13,8 +13,9 @@
 
 #include "sched/sched.h"
 
-/* Returns the bare plan, adjusted by these rules. The arguments are those of mu_sched_run(). */
+/* Returns the bare plan, adjusted by these rules. The arguments are those of mu_stages_run(). */
 const struct mu_plan *mu_replan_run(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                                    unsigned flags, const struct mu_sched_annotator *annotator);
+                                    unsigned flags, const struct mu_sched_annotator *annotator,
+                                    const bool *is_postponed);
 
 #endif /* MU_SCHED_REPLAN_H */

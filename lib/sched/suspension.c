@@ -126,8 +126,8 @@ mu_suspension_make_plan(struct mu_arena *arena, const struct mu_snapshot *snapsh
 {
     const struct mu_snapshot *input =
         omits_resources(arena, snapshot) ? resources_omit(arena, snapshot) : snapshot;
-    struct mu_plan *plan =
-        mu_arena_copy(arena, mu_replan_run(arena, input, MU_SCHED_STATE, annotator), sizeof(*plan));
+    struct mu_plan *plan = mu_arena_copy(
+        arena, mu_replan_run(arena, input, MU_SCHED_STATE, annotator, NULL), sizeof(*plan));
     struct mu_plan_placement *after =
         mu_arena_copy(arena, plan->before, plan->before_count * sizeof(*after));
     const char **warnings = mu_arena_new(arena, const char *, 1);

@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "sched/attempt.h"
+
+#include <string.h>
+
+#include "base/digest.h"
+#include "sched/converge.h"
+#include "sched/history.h"
+
+static uint64_t
+name_digest(const char *name)
+{
+    return mu_digest_of(name, strlen(name)).low;
+}
+
+static int32_t
+last_call_find(const struct mu_snapshot *snapshot, const struct mu_action *action)
+{
+    const struct mu_status_resource *history =
+        mu_history_find(&snapshot->status->nodes[action->node], action->op.resource);
+    int32_t call_id = 0;
+
+    for (uint32_t i = 0; history && i < history->ops_count; i++) {
+        if (history->ops[i].key.interval_ms == 0 && history->ops[i].call_id > call_id) {
+            call_id = history->ops[i].call_id;
+        }
+    }
+    return call_id;
+}
+
+/* An unavoidable action that has run, and is needed again, has a new cause. */
+static uint64_t
+action_digest(const struct mu_snapshot *snapshot, const struct mu_action *action)
+{
+    const uint64_t fields[] = {
+        action->task,
+        action->op.resource ? name_digest(action->op.resource) : 0,
+        action->node == MU_PLAN_NONE ? 0 : name_digest(snapshot->status->nodes[action->node].name),
+        action->is_unavoidable,
+        action->is_unavoidable ? (uint64_t)last_call_find(snapshot, action) : 0,
+    };
+
+    return mu_digest_of(fields, sizeof(fields)).low;
+}
+
+/* The loss of quorum or of a ticket can require a stop that was avoidable before. */
+static uint64_t
+permissions_digest(const struct mu_snapshot *snapshot)
+{
+    uint64_t digest = snapshot->is_quorate;
+
+    for (uint32_t i = 0; i < snapshot->status->tickets_count; i++) {
+        const struct mu_status_ticket *ticket = &snapshot->status->tickets[i];
+
+        digest += ticket->is_granted && !ticket->is_standby ? name_digest(ticket->id) : 0;
+    }
+    return digest;
+}
+
+/* Returns for each action a digest of it and of its successors. */
+static const uint64_t *
+consequences_digest(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                    const struct mu_plan *plan)
+{
+    uint64_t *digests = mu_arena_new(arena, uint64_t, plan->actions_count + 1);
+
+    for (uint32_t i = plan->actions_count; i-- > 0;) {
+        const struct mu_action *action = &plan->actions[i];
+
+        digests[i] += mu_converge_is_state_change(action) ? action_digest(snapshot, action) : 0;
+        for (uint32_t k = 0; k < action->after_count; k++) {
+            digests[action->after[k]] += digests[i];
+        }
+    }
+    return digests;
+}
+
+const struct mu_attempt *
+mu_attempts_find(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                 const struct mu_plan *plan, const uint32_t *ties)
+{
+    const struct mu_config *config = snapshot->config;
+    struct mu_attempt *all = mu_arena_new(arena, struct mu_attempt, config->resources_count + 1);
+    const uint64_t *digests = consequences_digest(arena, snapshot, plan);
+    const uint64_t permissions = permissions_digest(snapshot);
+
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        const struct mu_action *action = &plan->actions[i];
+        struct mu_attempt *one;
+
+        if (action->primitive == MU_PLAN_NONE ||
+            !(action->in_flight || mu_converge_is_state_change(action))) {
+            continue;
+        }
+        one = &all[ties[action->primitive]];
+        one->service = name_digest(config->resources[ties[action->primitive]].id);
+        if (!action->in_flight) {
+            one->work += digests[i] + permissions;
+        } else if (action->task == MU_TASK_STOP || action->task == MU_TASK_DEMOTE) {
+            one->active_count--;
+        }
+        if (!one->disruption && mu_converge_is_avoidable(action)) {
+            one->disruption = action;
+            one->call_id = last_call_find(snapshot, action);
+        }
+    }
+    for (uint32_t i = 0; i < plan->before_count; i++) {
+        if (plan->before[i].primitive != MU_PLAN_NONE) {
+            all[ties[plan->before[i].primitive]].active_count +=
+                mu_converge_weigh(&plan->before[i]);
+        }
+    }
+    return all;
+}
