@@ -15,6 +15,7 @@
 #include "ring/pause.h"
 #include "node/core_private.h"
 #include "node/provisional.h"
+#include "replica/doubt.h"
 #include "replica/fence.h"
 #include "replica/grace.h"
 #include "replica/remotes.h"
@@ -364,43 +365,9 @@ doubted_nodes_list(struct mu_core *core, struct mu_body_view *view)
         const struct mu_state_node *node = mu_state_find_node(&core->state, hello->nodelist[i].id);
 
         if ((hello->live_nodes[i / 64] >> i % 64 & 1) != 0 && node &&
-            node->state == MU_NODE_STATE_DOWN && !node->is_newly_down &&
+            mu_doubt_is_recorded_down(node) && !node->is_newly_down &&
             !mu_state_find_member(&core->state, node->id)) {
             view->doubted_nodes[view->doubted_nodes_count++] = node->id;
-        }
-    }
-}
-
-static bool
-is_in_view(const struct mu_body_view *view, uint32_t id)
-{
-    return MU_ANY(member, view->members, view->members_count, member->node_id == id);
-}
-
-/* Quorum can return through nodes without a daemon, so that no node reports the memberships that a
- * cut-off state has missed. A down node in the ring has booted since, and can have been in one. */
-static void
-silent_nodes_list(struct mu_core *core, struct mu_body_view *view)
-{
-    const struct mu_state *state = &core->state;
-
-    if (view->is_cold || !view->is_quorate || (state->is_quorate && !view->was_away) ||
-        view->members_count >= mu_state_majority(state) ||
-        !MU_ANY(node, state->nodes, state->nodes_count,
-                mu_state_is_voter(node) && node->state != MU_NODE_STATE_DOWN &&
-                    !is_in_view(view, node->id)) ||
-        MU_ANY(member, view->members, view->members_count,
-               member->feature_level < MU_FEATURE_MISSED_BOOT)) {
-        return;
-    }
-    for (uint32_t i = 0; i < core->membership.ring_nodes_count; i++) {
-        const uint32_t id = core->membership.ring_nodes[i];
-        const struct mu_state_node *node = mu_state_find_node(state, id);
-
-        if (node && node->state == MU_NODE_STATE_DOWN && !node->is_newly_down &&
-            !is_in_view(view, id) && view->doubted_nodes_count < MU_MEMBERS_COUNT_MAX &&
-            !MU_ANY(other, view->doubted_nodes, view->doubted_nodes_count, *other == id)) {
-            view->doubted_nodes[view->doubted_nodes_count++] = id;
         }
     }
 }
@@ -410,7 +377,6 @@ view_send(struct mu_core *core, struct mu_body_view *view)
 {
     view->doubted_nodes = mu_arena_new(&core->scratch, uint32_t, MU_MEMBERS_COUNT_MAX);
     doubted_nodes_list(core, view);
-    silent_nodes_list(core, view);
     view->was_away |= view->doubted_nodes_count > 0 || has_joiner_of_missed_epoch(core, view);
     view->source_id = core->node_id;
     view->wall_ms = mu_coordination_wall_ms(core);

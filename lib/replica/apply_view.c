@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "replica/apply_link.h"
 #include "replica/apply_writers.h"
+#include "replica/doubt.h"
 #include "replica/failure_record.h"
 #include "replica/fence.h"
 #include "replica/fence_request.h"
@@ -217,7 +218,7 @@ others_doubt(struct mu_state *state)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
 
-        if (node->is_remote) {
+        if (node->is_remote || node->state == MU_NODE_STATE_UNKNOWN) {
             continue;
         }
         node->is_unheard = node->state == MU_NODE_STATE_LOST_GRACE;
@@ -238,23 +239,6 @@ unclean_voters_doubt(struct mu_state *state, const struct mu_body_view *view, ui
         struct mu_state_node *node = &state->nodes[i];
 
         node->is_unheard |= mu_state_is_voter(node) && node->state == MU_NODE_STATE_UNCLEAN;
-    }
-}
-
-/* They count as at a cold start: nothing is known of them, not even their boot ID. */
-static void
-down_voters_doubt(struct mu_apply *apply, const struct mu_body_view *view)
-{
-    for (uint32_t i = 0; i < view->doubted_nodes_count; i++) {
-        struct mu_state_node *node = mu_state_get_node(apply->state, view->doubted_nodes[i]);
-
-        if (node && mu_state_is_voter(node) && node->state == MU_NODE_STATE_DOWN) {
-            node->boot_id = "";
-            node->incarnation = 0;
-            node->was_fenced = node->is_confirmed_off = false;
-            mu_apply_node_state(apply, node, MU_NODE_STATE_UNKNOWN,
-                                "it might have been in a membership that this node has missed");
-        }
     }
 }
 
@@ -375,7 +359,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     state->had_quorum |= view->is_quorate;
     state->is_forced = false;
     state->wall_ms = view->wall_ms;
-    down_voters_doubt(apply, view);
+    mu_doubt_on_view(apply, view, was_quorate);
     nodelist_merge(apply, view);
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];

@@ -112,6 +112,8 @@ enum {
     MU_FEATURE_SLOW_DEVICE = 10,
     /* A wide job fails if a limit has killed a process on any of its nodes. */
     MU_FEATURE_WIDE_LIMITS = 10,
+    /* Down voters are doubted while quorum rests on nodes without a daemon; see doubt.h. */
+    MU_FEATURE_SILENT_QUORUM = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
