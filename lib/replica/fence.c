@@ -991,6 +991,7 @@ mu_fence_result(struct mu_apply *apply, const struct mu_body_result *body)
     }
     if (body->result.end == MU_OP_END_EXITED && body->result.rc == 0) {
         time_measure(apply, fence, body->result.exec_ms);
+        mu_fence_race_measure(apply->state, fence, body->result.exec_ms);
         attempt_pass(apply, fence);
         end_date(apply, body);
         return;

@@ -60,7 +60,7 @@ node_worth(const struct mu_state *state, const struct mu_state_node *node, int64
 
 /* The user has then chosen the survivor, which a longer head start could reverse. */
 static bool
-has_agent_delay(struct mu_params_context device)
+has_user_delay(struct mu_params_context device)
 {
     for (device.resource = 0; device.resource < device.config->resources_count; device.resource++) {
         if (mu_device_is_enabled(device.config, device.resource) &&
@@ -68,30 +68,49 @@ has_agent_delay(struct mu_params_context device)
             return true;
         }
     }
-    return false;
+    return device.config->options.priority_fencing_delay_ms > 0;
 }
 
-/* Returns how long the other node can need to power this one off: what the last fencing of either
- * node has taken, or else what the device is allowed. */
+/* Returns how long the slowest fencing with 'device' has taken, or 0. */
+static int64_t
+longest_ms(const struct mu_state *state, const char *device)
+{
+    const struct mu_state_duration *row =
+        MU_FIND(one, state->durations, state->durations_count,
+                one->task == MU_TASK_FENCE_OFF && strcmp(one->name, device) == 0);
+
+    return row ? row->newest_ms : 0;
+}
+
+/* An agent is much faster if its target is off already, so only the longest time counts. */
+void
+mu_fence_race_measure(struct mu_state *state, const struct mu_state_fence *fence, int64_t exec_ms)
+{
+    if (mu_state_level(state) >= MU_FEATURE_SLOW_DEVICE && mu_state_count_voters(state) == 2 &&
+        strcmp(fence->action, "on") != 0 && exec_ms > longest_ms(state, fence->device)) {
+        mu_state_measure(state, &(struct mu_state_duration){.name = fence->device,
+                                                            .task = MU_TASK_FENCE_OFF,
+                                                            .newest_ms = exec_ms});
+    }
+}
+
+/* Returns how long the other node can need to power this one off: what the slowest device has
+ * taken, or else what this node's device is allowed. */
 static int64_t
 head_start_ms(const struct mu_state *state, const struct mu_fence_race *race)
 {
     static const char *const limits[] = {"pcmk_off_timeout", "pcmk_reboot_timeout"};
+    const struct mu_config *config = state->config;
     int64_t ms = 0;
 
     if (mu_state_level(state) < MU_FEATURE_SLOW_DEVICE || race->device.resource == MU_CONFIG_NONE ||
-        race->is_lease || has_agent_delay(race->device)) {
+        race->is_lease || has_user_delay(race->device)) {
         return DELAY_MS_MIN;
     }
-    for (uint32_t i = 0; i < state->durations_count; i++) {
-        const struct mu_state_duration *one = &state->durations[i];
+    for (uint32_t i = 0; i < config->devices_count; i++) {
+        const int64_t device_ms = longest_ms(state, config->resources[config->devices[i]].id);
 
-        if ((one->task == MU_TASK_FENCE_OFF || one->task == MU_TASK_FENCE_REBOOT) &&
-            one->newest_ms > ms &&
-            (strcmp(one->name, race->self->name) == 0 ||
-             strcmp(one->name, race->target->name) == 0)) {
-            ms = one->newest_ms;
-        }
+        ms = device_ms > ms ? device_ms : ms;
     }
     for (size_t i = 0; i < MU_COUNT(limits) && ms == 0; i++) {
         ms = mu_value_duration_ms(mu_device_param(&race->device, limits[i]), 0);

@@ -17,6 +17,10 @@ struct mu_fence_race {
     bool is_lease;                   /* That step is the expiry of a lease. */
 };
 
+/* Records that the device of 'fence' has succeeded after 'exec_ms'. */
+void mu_fence_race_measure(struct mu_state *state, const struct mu_state_fence *fence,
+                           int64_t exec_ms);
+
 /* Returns how long 'self' waits before it fences 'target'. */
 int64_t mu_fence_race_delay_ms(const struct mu_state *state, const struct mu_fence_race *race,
                                struct mu_arena *arena);
