@@ -38,7 +38,7 @@ static const struct mu_update *const update = &state.jobs.update;
 
 /* The cluster has no fencing, and no node may run 'resources'. */
 static void
-configure(const char *resources)
+configure_with(const char *resources, const char *constraints)
 {
     const char *xml =
         mu_text_make(&scratch,
@@ -47,11 +47,17 @@ configure(const char *resources)
                      "<nvpair id=\"s\" name=\"symmetric-cluster\" value=\"false\"/>"
                      "</cluster_property_set></crm_config><nodes><node id=\"1\" uname=\"n1\"/>"
                      "<node id=\"2\" uname=\"n2\"/><node id=\"3\" uname=\"n3\"/></nodes>"
-                     "<resources>%s</resources><constraints/></configuration>",
-                     resources);
+                     "<resources>%s</resources><constraints>%s</constraints></configuration>",
+                     resources, constraints);
 
     ck_assert_int_eq(
         mu_state_set_config(&state, (struct mu_span){(const void *)xml, strlen(xml)}, NULL), 0);
+}
+
+static void
+configure(const char *resources)
+{
+    configure_with(resources, "");
 }
 
 static void
@@ -252,7 +258,15 @@ START_TEST(test_a_failed_node_is_the_last_resort)
     ck_assert(is_in_standby(0));
     finish(1);
     ck_assert(!is_in_standby(0));
+    ck_assert_int_eq(
+        commit((struct mu_job_entry){.type = MU_JOB_ENTRY_UPDATE, .action = MU_UPDATE_RESUME}), 0);
+    ck_assert(!is_in_standby(0));
     state.nodes[2].state = MU_NODE_STATE_ACTIVE;
+    ck_assert(is_in_standby(0));
+    configure_with("<primitive id='db' class='systemd' type='db'/>",
+                   "<rsc_location id='ban' rsc='db' node='n3' score='-INFINITY'/>");
+    ck_assert(!is_in_standby(0));
+    state.nodes[1].state = MU_NODE_STATE_ACTIVE;
     ck_assert(is_in_standby(0));
 }
 END_TEST

@@ -409,6 +409,15 @@ pair_cmp(const void *a, const void *b)
     return strcmp(((const struct mu_pair *)a)->name, ((const struct mu_pair *)b)->name);
 }
 
+/* Returns whether the command or a probe has failed, also if a user has resumed the update since. */
+static bool
+awaits_retry(const struct mu_update_node *node)
+{
+    return (node->phase == MU_UPDATE_NODE_DRAINING && node->job != 0 && !node->is_launched) ||
+           (node->phase == MU_UPDATE_NODE_UPDATING && node->is_failed) ||
+           (node->phase == MU_UPDATE_NODE_PROBING && (node->is_failed || node->must_reprobe));
+}
+
 /* A node is no last resort while its command still runs, or while it might reboot. */
 static const char *
 update_mark_get(const struct mu_jobs *jobs, const struct mu_state_node *node)
@@ -417,9 +426,7 @@ update_mark_get(const struct mu_jobs *jobs, const struct mu_state_node *node)
 
     return mu_update_mark_is_drained(mark) &&
                    MU_ANY(one, jobs->update.nodes, jobs->update.nodes_count,
-                          one->is_failed && one->node_id == node->id &&
-                              (one->phase == MU_UPDATE_NODE_UPDATING ||
-                               one->phase == MU_UPDATE_NODE_PROBING)) &&
+                          one->node_id == node->id && awaits_retry(one)) &&
                    !MU_ANY(run, jobs->runs, jobs->runs_count, run->node_id == node->id)
                ? MU_UPDATE_MARK_FAILED
                : mark;

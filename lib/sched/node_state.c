@@ -6,6 +6,7 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "base/value.h"
+#include "model/discovery.h"
 #include "model/lease.h"
 #include "model/lookup.h"
 #include "model/update_mark.h"
@@ -333,22 +334,59 @@ quorum_policy_apply(struct mu_sched *sched)
     }
 }
 
+static bool
+has_failed_update(const struct mu_sched_node *node)
+{
+    return mu_text_equal_or_null(transient_value(node->status, MU_UPDATE_MARK),
+                                 MU_UPDATE_MARK_FAILED);
+}
+
+static bool
+is_available_member(const struct mu_sched_node *node)
+{
+    return !node->is_remote && mu_state_is_well(node) && !has_failed_update(node) &&
+           (node->is_held || !(node->is_standby || node->is_shutting_down));
+}
+
+/* Returns whether 'primitive' has lost its other members, and is banned from those that are left. */
+static bool
+is_stranded(const struct mu_sched *sched, uint32_t primitive, const struct mu_sched_node *last)
+{
+    bool has_lost_member = false;
+
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        const struct mu_sched_node *node = &sched->nodes[i];
+
+        if (node != last && !node->is_remote &&
+            !mu_discovery_is_banned(sched->config, primitive, node->status->name)) {
+            if (is_available_member(node)) {
+                return false;
+            }
+            has_lost_member = true;
+        }
+    }
+    return has_lost_member && !mu_discovery_is_banned(sched->config, primitive, last->status->name);
+}
+
+static bool
+is_last_resort(const struct mu_sched *sched, const struct mu_sched_node *node)
+{
+    const struct mu_config *config = sched->config;
+
+    return !MU_ANY(other, sched->nodes, sched->nodes_count, is_available_member(other)) ||
+           MU_ANY(one, config->resources, config->resources_count,
+                  one->kind == MU_RESOURCE_PRIMITIVE && one->agent_class != MU_AGENT_FENCE &&
+                      is_stranded(sched, (uint32_t)(one - config->resources), node));
+}
+
 /* Half-installed software is a risk, but the alternative is a certain outage. */
 static void
 last_resort_admit(struct mu_sched *sched)
 {
-    if (!sched->is_updating ||
-        MU_ANY(node, sched->nodes, sched->nodes_count,
-               !node->is_remote && mu_state_is_well(node) &&
-                   (node->is_held || !(node->is_standby || node->is_shutting_down)))) {
-        return;
-    }
-    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+    for (uint32_t i = 0; sched->is_updating && i < sched->nodes_count; i++) {
         struct mu_sched_node *node = &sched->nodes[i];
 
-        if (!node->is_pending &&
-            mu_text_equal_or_null(transient_value(node->status, MU_UPDATE_MARK),
-                                  MU_UPDATE_MARK_FAILED)) {
+        if (!node->is_pending && has_failed_update(node) && is_last_resort(sched, node)) {
             node->is_standby = attribute_is_true(sched, i, "standby");
         }
     }
