@@ -419,6 +419,13 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
     }
     mu_text_buffer_init(&reader.collected, &tool->arena);
     code = code ? code : task_output_print(&reader);
+    if (!code && mu_field_text_equals(run_find(&reader, 0, true), "how", "lost")) {
+        mu_tool_warn(
+            tool,
+            "the output can be incomplete: the task was lost with its node; run \"muster job show %s\"",
+            task_name(&reader));
+        reader.is_truncated = true;
+    }
     json_decref(reader.job);
     return !code && reader.is_truncated ? MU_TOOL_FAILED : code;
 }
