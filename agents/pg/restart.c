@@ -133,9 +133,10 @@ result_publish(struct mu_pg_agent *agent, const char *error)
     }
 }
 
-/* The lower limits of the restarted primary reach a standby's control file only through the WAL. */
-static bool
-has_replayed_limits(const struct mu_pg_server_facts *server, int64_t now_ms)
+/* The lower limits of the restarted primary reach a standby's control file only through the WAL.
+ * Returns the next turn of a standby that has deferred its restart for them. */
+static enum mu_pg_turn
+limits_await(const struct mu_pg_server_facts *server, int64_t now_ms)
 {
     if (restart.replay_deadline_ms == 0) {
         restart.replay_deadline_ms = now_ms + PREPARE_MS;
@@ -144,7 +145,10 @@ has_replayed_limits(const struct mu_pg_server_facts *server, int64_t now_ms)
     if (server->is_streaming && restart.replay_position == UINT64_MAX) {
         restart.replay_position = server->position + server->lag;
     }
-    return server->position >= restart.replay_position || now_ms > restart.replay_deadline_ms;
+    if (server->position >= restart.replay_position) {
+        return MU_PG_TURN_RUNNING;
+    }
+    return now_ms > restart.replay_deadline_ms ? MU_PG_TURN_FAILED : MU_PG_TURN_DEFERRED;
 }
 
 bool
@@ -154,6 +158,7 @@ mu_pg_restart_update(struct mu_pg_agent *agent, const char *error)
      * other nodes' results of the previous restart. */
     const enum mu_pg_turn turn = turn_get(agent, &agent->facts.cluster);
     const int64_t now_ms = mu_clock_now().ms;
+    const char *reason = NULL;
     enum mu_pg_turn next;
 
     if (!mu_pg_turn_is_pending(turn)) {
@@ -169,12 +174,18 @@ mu_pg_restart_update(struct mu_pg_agent *agent, const char *error)
     }
     restart.waiting_ms = restart.waiting_ms ? restart.waiting_ms : now_ms;
     next = mu_pg_turn_decide(&agent->facts, &agent->names, now_ms - restart.waiting_ms);
-    if (turn == MU_PG_TURN_DEFERRED && next == MU_PG_TURN_RUNNING &&
-        !has_replayed_limits(&agent->facts.server, now_ms)) {
-        return false;
+    if (turn == MU_PG_TURN_DEFERRED && next == MU_PG_TURN_RUNNING) {
+        next = limits_await(&agent->facts.server, now_ms);
+        if (next == turn) {
+            return false;
+        }
+        reason =
+            next == MU_PG_TURN_FAILED
+                ? "it has not replayed the lower limits of the primary; retry once it has caught up"
+                : NULL;
     }
     restart.replay_deadline_ms = 0;
-    if (next == turn || !turn_publish(agent, next, NULL)) {
+    if (next == turn || !turn_publish(agent, next, reason)) {
         return false;
     }
     restart.waiting_ms = 0; /* The next request can arrive before the next round. */
