@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "explain/annotate.h"
 #include "model/cib_status.h"
+#include "sched/damper.h"
 #include "sched/sched.h"
 #include "whatif/inject.h"
 #include "whatif/oscillation.h"
@@ -24,18 +25,37 @@ static struct mu_arena arena;
 #define META(id, name, value) PAIR("meta_attributes", id, name, value)
 #define WITH(id, other, score) \
     "<rsc_colocation id='" id "-with' rsc='" id "' with-rsc='" other "' score='" score "'/>"
+#define GROUP(id, first, then) \
+    "<group id='" id "'>" PRIMITIVE(first, "") PRIMITIVE(then, "") "</group>"
 #define ORDER(first, then) "<rsc_order id='" first "-first' first='" first "' then='" then "'/>"
 #define PREFERENCE \
     "<rsc_location id='home' rsc='fs'><rule id='r' score='500'>" \
     "<expression id='e' attribute='home' operation='defined'/></rule></rsc_location>"
 #define ONLINE "in_ccm='true' crmd='online' join='member' expected='member'"
 
-enum { CONTRADICTION, CAPACITY, LOAD, LOOP, DOUBLE_LOOP, GUEST, SHAPES, PLANS_MAX = 16 };
+enum {
+    CONTRADICTION,
+    CAPACITY,
+    LOAD,
+    LOOP,
+    DOUBLE_LOOP,
+    GUEST,
+    SHAPES,
+    FUTILE = SHAPES,
+    UNPROBED,
+    PLANS_MAX = 16
+};
 
 static const struct {
     const char *resources;
     const char *constraints;
-} shapes[SHAPES] = {
+} shapes[] = {
+    /* The start of "last" restarts "web", which comes first. Only a whole plan gets past that. */
+    [FUTILE] = {PRIMITIVE("db", META("db", "is-managed", "false")) GROUP("g", "web", "last"),
+                ORDER("db", "g") ORDER("g", "db")},
+    [UNPROBED] =
+        {PRIMITIVE("web", META("web", "allow-migrate", "true")),
+         "<rsc_location id='l' rsc='web' node='n2' score='0' resource-discovery='never'/>"},
     [CONTRADICTION] = {PRIMITIVE("db", CPU("db", "3")) PRIMITIVE("web", ""),
                        WITH("web", "db", "INFINITY") WITH("db", "web", "INFINITY")},
     [CAPACITY] = {PRIMITIVE("db", CPU("db", "2"))
@@ -156,6 +176,79 @@ START_TEST(a_prerequisite_moves_after_its_restless_dependent_has_stopped)
 }
 END_TEST
 
+START_TEST(an_interrupted_migration_to_an_unprobed_node_continues)
+{
+    struct mu_snapshot *snapshot = settle(cluster_make(UNPROBED, false), false);
+
+    ck_assert_uint_eq(node_find(snapshot, "web"), 0);
+    ck_assert_uint_eq(node_find(settle(mu_inject_node_standby(&arena, snapshot, 0), true), "web"),
+                      1);
+}
+END_TEST
+
+static struct mu_snapshot *
+futile_cluster_make(void)
+{
+    struct mu_snapshot *snapshot = settle(cluster_make(LOOP, false), false);
+
+    snapshot->config = cluster_make(FUTILE, false)->config;
+    return snapshot;
+}
+
+static const struct mu_plan *
+damped_plan_make(struct mu_damper *damper, const struct mu_snapshot *snapshot, uint64_t revision)
+{
+    return mu_damper_apply(damper, &arena, snapshot, revision, mu_sched_plan(&arena, snapshot, 0));
+}
+
+/* Interrupts every plan until the damper postpones the next one, and returns its delay. */
+static int64_t
+delay_provoke(struct mu_damper *damper, struct mu_snapshot **snapshot)
+{
+    const struct mu_plan *plan;
+
+    for (int i = 0; !mu_plan_is_empty(plan = damped_plan_make(damper, *snapshot, 0)); i++) {
+        ck_assert_int_lt(i, PLANS_MAX);
+        *snapshot = mu_inject_plan(&arena, *snapshot, mu_inject_find_step(&arena, plan));
+        (*snapshot)->now_ms++;
+    }
+    ck_assert_ptr_nonnull(plan->oscillation);
+    ck_assert_msg(strstr(plan->oscillation, "postponed"), "%s", plan->oscillation);
+    ck_assert(is_stopped(mu_sched_plan(&arena, *snapshot, 0), "web"));
+    return plan->next_change_ms - (*snapshot)->now_ms;
+}
+
+START_TEST(futile_restarts_become_rarer_until_one_succeeds)
+{
+    struct mu_damper *damper = mu_damper_new(&arena);
+    struct mu_snapshot *snapshot = futile_cluster_make();
+
+    for (int64_t delay_ms = 10000; delay_ms <= 160000; delay_ms *= 4) {
+        ck_assert_int_eq(delay_provoke(damper, &snapshot), delay_ms);
+        snapshot->now_ms += delay_ms;
+    }
+    snapshot = mu_inject_plan(&arena, snapshot, damped_plan_make(damper, snapshot, 0));
+    ck_assert(mu_plan_is_empty(mu_sched_plan(&arena, snapshot, 0)));
+}
+END_TEST
+
+enum { STANDBY, NO_QUORUM, NEW_REVISION, EARLIER_TIME, CAUSES };
+
+START_TEST(a_new_cause_ends_a_delay)
+{
+    struct mu_damper *damper = mu_damper_new(&arena);
+    struct mu_snapshot *snapshot = futile_cluster_make();
+
+    (void)delay_provoke(damper, &snapshot);
+    if (_i == STANDBY) {
+        snapshot = mu_inject_node_standby(&arena, snapshot, node_find(snapshot, "web"));
+    }
+    snapshot->is_quorate = _i != NO_QUORUM;
+    snapshot->now_ms -= _i == EARLIER_TIME ? 5000 : 0;
+    ck_assert(is_stopped(damped_plan_make(damper, snapshot, _i == NEW_REVISION), "web"));
+}
+END_TEST
+
 static void
 setup(void)
 {
@@ -182,6 +275,9 @@ main(void)
     tcase_add_loop_test(tcase, a_restraint_prevents_no_evacuation, 0, SHAPES);
     tcase_add_loop_test(tcase, a_prerequisite_moves_after_its_restless_dependent_has_stopped, 0,
                         GUEST);
+    tcase_add_test(tcase, futile_restarts_become_rarer_until_one_succeeds);
+    tcase_add_loop_test(tcase, a_new_cause_ends_a_delay, 0, CAUSES);
+    tcase_add_test(tcase, an_interrupted_migration_to_an_unprobed_node_continues);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

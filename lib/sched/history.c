@@ -6,6 +6,7 @@
 
 #include "base/array.h"
 #include "base/text.h"
+#include "model/discovery.h"
 #include "model/failcount.h"
 #include "model/failure_mark.h"
 #include "model/inactive.h"
@@ -661,7 +662,9 @@ awaits_probe(const struct mu_sched *sched, const struct mu_sched_resource *resou
     }
     return (sched->flags & MU_SCHED_BARE) || resource->config == MU_STATE_NONE ||
            !((set && mu_node_set_has(&set->nodes, node)) || resource->container ||
-             !sched->options->enable_startup_probes);
+             !sched->options->enable_startup_probes || sched->nodes[node].is_guest ||
+             !sched->nodes[node].discovers ||
+             mu_discovery_is_limited(sched->config, resource->config));
 }
 
 /* Conclusions from a migrate_to that worked. */
