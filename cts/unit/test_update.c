@@ -764,7 +764,7 @@ drill_start(void)
 
     config_replace("</cluster_property_set>",
                    "<nvpair id='a' name='enable-acl' value='true'/></cluster_property_set>");
-    config_replace("<constraints/>",
+    config_replace("<constraints></constraints>",
                    "<constraints/><acls><acl_role id='r'>"
                    "<acl_permission id='w' kind='write' xpath='//nodes'/></acl_role>"
                    "<acl_group id='ops'><role id='r'/></acl_group></acls>");
@@ -1246,7 +1246,7 @@ operator_configure(void)
 {
     config_replace("</cluster_property_set>",
                    "<nvpair id='a' name='enable-acl' value='true'/></cluster_property_set>");
-    config_replace("<constraints/>",
+    config_replace("<constraints></constraints>",
                    "<constraints/><acls><acl_role id='r'>"
                    "<acl_permission id='w' kind='write' xpath='//node[@id=1]'/></acl_role>"
                    "<acl_target id='ann'><role id='r'/></acl_target></acls>");
