@@ -667,6 +667,12 @@ role_set(struct casting *casting, struct mu_sched_resource *instance)
     }
     casting->counts[node]++;
     next_promoted(instance);
+    /* Too many instances cannot be demoted, so none of them may promote a further member. */
+    for (uint32_t i = 0; casting->count > clone->traits->promoted_max && i < instance->children_count; i++) {
+        if (instance->children[i]->role != MU_ROLE_PROMOTED && instance->children[i]->is_managed) {
+            next_unpromoted(instance->children[i]);
+        }
+    }
     casting->count += is_counted ? 0 : 1;
 }
 
