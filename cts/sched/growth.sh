@@ -13,5 +13,6 @@ if nm tools/mu_simulate | grep -q -e '__asan_' -e '__ubsan_'; then
     echo "growth: instrumented build, nothing can be said"
     exit 77
 fi
+timeout 600 "${srcdir:-.}/cts/bench/growth" --executed --times 2 standby
 exec timeout 600 "${srcdir:-.}/cts/bench/growth" primitives standby groups \
     colocation-pairs order-chain order-sets rules clones-apart history failures

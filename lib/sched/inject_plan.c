@@ -119,6 +119,14 @@ has_cancelled_op(const struct mu_status_resource *row, const struct mu_action *a
            MU_ANY(op, row->ops, row->ops_count, op->key.interval_ms == action->op.interval_ms);
 }
 
+/* Returns where the row 'id' is, or belongs. All rows with that prefix follow. */
+static uint32_t
+position_find(const struct rows *rows, const char *id)
+{
+    return MU_LOWER_BOUND(row, rows->items.items, (uint32_t)rows->items.count,
+                          strcmp(row->id, id) < 0);
+}
+
 /* Old histories number the instances of anonymous clones, in their own way:
  * what is active is meant, once there is any. */
 static struct mu_status_resource *
@@ -128,13 +136,13 @@ history_find(const struct rows *rows, const struct mu_action *action)
     struct mu_status_resource *found = NULL;
     unsigned found_rank = 0;
 
-    for (size_t i = 0; i < rows->items.count; i++) {
+    for (size_t i = position_find(rows, action->op.resource); i < rows->items.count; i++) {
         struct mu_status_resource *row = &rows->items.items[i];
         const char *id = row->id;
         unsigned rank;
 
         if (strncmp(id, action->op.resource, length) != 0) {
-            continue;
+            break;
         }
         if (id[length] == '\0') {
             return row;
@@ -157,15 +165,13 @@ history_find_or_add(struct simulation *simulation, const struct mu_action *actio
     struct rows *rows = &simulation->nodes[action->node];
     struct mu_status_resource *row = history_find(rows, action);
     struct mu_status_inactive *set;
-    size_t at = 0;
+    size_t at;
 
     if (row) {
         return row;
     }
     set = mu_inactive_find(simulation->status, action->op.resource);
-    while (at < rows->items.count && strcmp(rows->items.items[at].id, action->op.resource) < 0) {
-        at++;
-    }
+    at = position_find(rows, action->op.resource);
     (void)mu_vec_add(simulation->arena, &rows->items);
     memmove(&rows->items.items[at + 1], &rows->items.items[at],
             (rows->items.count - 1 - at) * sizeof(rows->items.items[0]));
