@@ -88,13 +88,12 @@ mu_attempts_find(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         const struct mu_action *action = &plan->actions[i];
         struct mu_attempt *one;
 
-        if (action->primitive == MU_PLAN_NONE ||
-            !(action->in_flight || mu_converge_is_state_change(action))) {
+        if (action->primitive == MU_PLAN_NONE || action->kind == MU_ACTION_PSEUDO) {
             continue;
         }
         one = &all[ties[action->primitive]];
         one->service = name_digest(config->resources[ties[action->primitive]].id);
-        if (!action->in_flight) {
+        if (mu_converge_is_state_change(action)) {
             one->work += digests[i] + permissions;
         } else if (action->task == MU_TASK_STOP || action->task == MU_TASK_DEMOTE) {
             one->active_count--;

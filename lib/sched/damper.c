@@ -83,6 +83,7 @@ record_get(struct mu_damper *damper, const struct record *fresh)
     return &damper->records.items[*number - 1];
 }
 
+/* A service that waits keeps all its records, because its work can have several forms. */
 static void
 records_keep_waiting(struct mu_damper *damper, struct mu_arena *scratch)
 {
@@ -92,6 +93,11 @@ records_keep_waiting(struct mu_damper *damper, struct mu_arena *scratch)
     records_clear(damper);
     for (size_t i = 0; i < count; i++) {
         if (old[i].is_waiting) {
+            (void)record_get(damper, &old[i]);
+        }
+    }
+    for (size_t i = 0; i < count && count <= RECORDS_MAX; i++) {
+        if (mu_map_find(&damper->services, old[i].service)) {
             (void)record_get(damper, &old[i]);
         }
     }
