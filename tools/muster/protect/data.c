@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "base/path.h"
-#include "tools/common/cli/diagnostic.h"
 #include "tools/common/cli/field.h"
 
 bool
@@ -56,12 +55,9 @@ static int
 hold_add(struct mu_cib_edit *edit, void *context)
 {
     const struct mu_protect *protect = context;
-    struct mu_report report;
 
     /* An earlier maintenance of one member leaves a value that would override the group's. */
-    mu_report_init(&report, &edit->tool->arena);
-    if (mu_edit_maintenance(edit->doc, protect->name, true, &report) < 0) {
-        mu_diagnostic_report(edit->tool, NULL, "", &report, true);
+    if (mu_protect_enter_maintenance(edit, protect)) {
         return MU_TOOL_FAILED;
     }
     return mu_protect_find_object(edit->doc, protect->data->hold_id)

@@ -366,16 +366,13 @@ group_detach(struct mu_cib_edit *edit, void *context)
     MU_XML_AUTO struct mu_doc *before = mu_doc_copy(edit->doc);
     const struct mu_doc_element *group =
         mu_doc_find(mu_cib_request_find_section(before, "resources"), protect->name);
-    struct mu_report report;
 
     if (group_delete(edit, context)) {
         return MU_TOOL_FAILED;
     }
     resources = mu_doc_edit(edit->doc, mu_cib_request_find_section(edit->doc, "resources"));
     mu_doc_append(resources, mu_doc_make_copy(edit->doc, group));
-    mu_report_init(&report, &edit->tool->arena);
-    if (mu_edit_maintenance(edit->doc, protect->name, true, &report) < 0) {
-        mu_diagnostic_report(edit->tool, NULL, "", &report, true);
+    if (mu_protect_enter_maintenance(edit, protect)) {
         return MU_TOOL_FAILED;
     }
     /* A repeated command must ignore the same nodes. */
@@ -395,6 +392,19 @@ is_cluster_idle(const json_t *status, void *context)
 }
 
 /* Fails if the group is then active anywhere but on the node 'expected', which may be empty. */
+int
+mu_protect_enter_maintenance(struct mu_cib_edit *edit, const struct mu_protect *protect)
+{
+    struct mu_report report;
+
+    mu_report_init(&report, &edit->tool->arena);
+    if (mu_edit_maintenance(edit->doc, protect->name, true, &report) < 0) {
+        mu_diagnostic_report(edit->tool, NULL, "", &report, true);
+        return MU_TOOL_FAILED;
+    }
+    return MU_TOOL_OK;
+}
+
 int
 mu_protect_await_idle(struct mu_protect *protect, const char *expected)
 {

@@ -79,6 +79,9 @@ const char *mu_protect_resolve_path(struct mu_arena *arena, const char *path);
  */
 MU_NODISCARD int mu_protect_await_idle(struct mu_protect *protect, const char *expected);
 
+/* Puts the group and all its members in maintenance. */
+int mu_protect_enter_maintenance(struct mu_cib_edit *edit, const struct mu_protect *protect);
+
 /* protect_config.c */
 
 const struct mu_doc_element *mu_protect_find_object(const struct mu_doc *cib, const char *id);
