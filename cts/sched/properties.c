@@ -253,6 +253,16 @@ has_parallel_colocations(const struct mu_config *config)
     return false;
 }
 
+/* Such a loop can block its own actions, and is then not in the plan. */
+static bool
+has_opposite_orders(const struct mu_config *config)
+{
+    return MU_ANY(one, config->orders, config->orders_count,
+                  one->first != one->then &&
+                      MU_ANY(other, config->orders, config->orders_count,
+                             other->first == one->then && other->then == one->first));
+}
+
 unsigned
 mu_properties_check(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                     const struct mu_snapshot *permuted,
@@ -266,7 +276,7 @@ mu_properties_check(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     }
     /* Which ordering of a loop is given up depends on how they are listed. */
     if (!look.plan->is_in_loop && !mu_sched_plan(arena, snapshot, MU_SCHED_BARE)->is_in_loop &&
-        !has_parallel_colocations(snapshot->config)) {
+        !has_opposite_orders(snapshot->config) && !has_parallel_colocations(snapshot->config)) {
         permuted_check(&look, permuted);
     }
     snapshot = live_make(arena, snapshot);

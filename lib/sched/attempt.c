@@ -28,7 +28,13 @@ last_call_find(const struct mu_snapshot *snapshot, const struct mu_action *actio
     return call_id;
 }
 
-/* An unavoidable action that has run, and is needed again, has a new cause. */
+static bool
+is_deactivation(const struct mu_action *action)
+{
+    return action->task == MU_TASK_STOP || action->task == MU_TASK_DEMOTE;
+}
+
+/* An unavoidable stop that has run, and is needed again, has a new cause. */
 static uint64_t
 action_digest(const struct mu_snapshot *snapshot, const struct mu_action *action)
 {
@@ -37,7 +43,9 @@ action_digest(const struct mu_snapshot *snapshot, const struct mu_action *action
         action->op.resource ? name_digest(action->op.resource) : 0,
         action->node == MU_PLAN_NONE ? 0 : name_digest(snapshot->status->nodes[action->node].name),
         action->is_unavoidable,
-        action->is_unavoidable ? (uint64_t)last_call_find(snapshot, action) : 0,
+        action->is_unavoidable && is_deactivation(action)
+            ? (uint64_t)last_call_find(snapshot, action)
+            : 0,
     };
 
     return mu_digest_of(fields, sizeof(fields)).low;
@@ -95,7 +103,7 @@ mu_attempts_find(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         one->service = name_digest(config->resources[ties[action->primitive]].id);
         if (mu_converge_is_state_change(action)) {
             one->work += digests[i] + permissions;
-        } else if (action->task == MU_TASK_STOP || action->task == MU_TASK_DEMOTE) {
+        } else if (is_deactivation(action)) {
             one->active_count--;
         }
         if (!one->disruption && mu_converge_is_avoidable(action)) {

@@ -381,6 +381,7 @@ struct move {
     struct mu_sched *sched;
     const struct mu_status_op *op;
     const char *resource;
+    const char *anonymous_id; /* Null unless its number is to be ignored. */
     uint32_t source; /* NONE: not known here. */
     uint32_t target;
 };
@@ -392,6 +393,9 @@ move_read(const struct mu_history *history, struct move *move)
         .sched = history->sched,
         .op = history->op,
         .resource = history->known->id,
+        .anonymous_id = history->resource->is_unique || (history->sched->flags & MU_SCHED_BARE)
+                            ? NULL
+                            : history->resource->name,
         .source =
             mu_state_find_node(history->sched, history->op->migrate_source),
         .target =
@@ -407,6 +411,24 @@ mu_history_find(const struct mu_status_node *node, const char *id)
     uint32_t at = MU_LOWER_BOUND(one, all, node->resources_count, strcmp(one->id, id) < 0);
 
     return at < node->resources_count && mu_text_equal(all[at].id, id) ? &all[at] : NULL;
+}
+
+/* An old history numbers the instances of an anonymous clone, on each node in its own way. */
+static const struct mu_status_resource *
+move_history_find(const struct move *move, uint32_t node)
+{
+    const struct mu_status_node *status;
+    const struct mu_status_resource *known;
+
+    if (node == MU_STATE_NONE) {
+        return NULL;
+    }
+    status = move->sched->nodes[node].status;
+    known = mu_history_find(status, move->resource);
+    return known || !move->anonymous_id
+               ? known
+               : MU_FIND(one, status->resources, status->resources_count,
+                         mu_text_is_instance(one->id, move->anonymous_id));
 }
 
 static bool
@@ -451,10 +473,7 @@ static bool
 has_newer_op(const struct move *move, uint32_t node,
              const struct mu_status_op *since, bool is_same_node)
 {
-    const struct mu_status_resource *known =
-        node == MU_STATE_NONE
-            ? NULL
-            : mu_history_find(move->sched->nodes[node].status, move->resource);
+    const struct mu_status_resource *known = move_history_find(move, node);
 
     return known && MU_ANY(op, known->ops, known->ops_count,
                            is_change(op) && is_newer(op, since, is_same_node));
@@ -466,10 +485,7 @@ static const struct mu_status_op *
 op_find(const struct move *move, uint32_t node, enum mu_op_task task,
         bool is_ok_only)
 {
-    const struct mu_status_resource *known =
-        node == MU_STATE_NONE
-            ? NULL
-            : mu_history_find(move->sched->nodes[node].status, move->resource);
+    const struct mu_status_resource *known = move_history_find(move, node);
 
     for (uint32_t i = 0; known && i < known->ops_count; i++) {
         const struct mu_status_op *op = &known->ops[i];
@@ -495,10 +511,7 @@ has_newer_state(const struct move *move, uint32_t node,
     if (has_newer_op(move, node, since, is_same_node)) {
         return true;
     }
-    known =
-        node == MU_STATE_NONE
-            ? NULL
-            : mu_history_find(move->sched->nodes[node].status, move->resource);
+    known = move_history_find(move, node);
     return known && MU_ANY(op, known->ops, known->ops_count,
                            op->task == MU_OP_TASK_MONITOR && op->rc == RC_NOT_RUNNING &&
                                is_newer(op, since, is_same_node));
@@ -642,10 +655,7 @@ fail(struct mu_history *history)
 static bool
 is_unknown_on(const struct move *move, uint32_t node)
 {
-    const struct mu_status_resource *known =
-        node == MU_STATE_NONE
-            ? NULL
-            : mu_history_find(move->sched->nodes[node].status, move->resource);
+    const struct mu_status_resource *known = move_history_find(move, node);
 
     return !known || MU_ALL(op, known->ops, known->ops_count, op->rc == RC_UNKNOWN);
 }

@@ -583,9 +583,11 @@ is_unavoidable(const struct mu_sched *sched, const struct mu_sched_resource *res
     const struct mu_sched_node *node = &sched->nodes[index];
 
     /* An anonymous instance can return under another number, a failure can outlast the restart
-     * of a container, and the placement itself can disconnect a remote node. */
+     * of a container, and the placement itself can disconnect a remote node. A bundle is banned
+     * from its own replicas. */
     return (resource->is_failed && !resource->container) || resource->is_outdated ||
-           resource->is_target_stopped || (resource->is_unwelcome && resource->is_unique) ||
+           resource->is_target_stopped ||
+           (resource->is_unwelcome && resource->is_unique && !node->replica) ||
            node->is_unclean || node->is_standby ||
            (node->is_remote ? node->was_shutting_down : node->is_shutting_down);
 }
