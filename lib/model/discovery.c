@@ -53,15 +53,6 @@ mu_discovery_is_disabled(const struct mu_config *config, uint32_t primitive, con
 }
 
 bool
-mu_discovery_is_banned(const struct mu_config *config, uint32_t primitive, const char *node)
-{
-    return MU_ANY(one, config->locations, config->locations_count,
-                  one->score <= -MU_SCORE_INFINITY && mu_text_equal_or_null(one->node, node) &&
-                      (one->role == MU_ROLE_UNKNOWN || one->role == MU_ROLE_STARTED) &&
-                      one->sets_count == 0 && is_about(config, one, primitive));
-}
-
-bool
 mu_discovery_is_limited(const struct mu_config *config, uint32_t primitive)
 {
     return MU_ANY(location, config->locations, config->locations_count,
@@ -71,6 +62,7 @@ mu_discovery_is_limited(const struct mu_config *config, uint32_t primitive)
 
 struct name_context {
     const char *node;
+    const char *kind; /* Null if it is not to be read. */
     bool *needs_more; /* Set if the rule reads any other value. */
 };
 
@@ -82,15 +74,18 @@ name_lookup(const void *context, const char *attribute)
     if (mu_text_equal(attribute, "#uname")) {
         return name->node;
     }
+    if (name->kind && mu_text_equal(attribute, "#kind")) {
+        return name->kind;
+    }
     *name->needs_more = true;
     return NULL;
 }
 
 static bool
-bans_by_name(const struct mu_config_location_rule *rule, const char *node, int64_t now_ms)
+bans_by_name(const struct mu_config_location_rule *rule, struct name_context context,
+             int64_t now_ms)
 {
     bool needs_more = false;
-    const struct name_context context = {node, &needs_more};
     const struct mu_rule_input input = {.now_ms = now_ms,
                                         .node_lookup = name_lookup,
                                         .node_context = &context,
@@ -99,16 +94,42 @@ bans_by_name(const struct mu_config_location_rule *rule, const char *node, int64
                                         .resource_context = &context};
     struct mu_instant next = MU_INSTANT_NEVER;
 
+    context.needs_more = &needs_more;
     return rule->role == MU_ROLE_UNKNOWN && !rule->score_attribute &&
            rule->score <= -MU_SCORE_INFINITY && mu_rule_is_true(rule->rule, &input, &next) &&
            !needs_more && next.ms == MU_INSTANT_NEVER.ms;
 }
 
 static bool
-has_ban_rule(const struct mu_config_location *location, const char *node, int64_t now_ms)
+has_ban_rule(const struct mu_config_location *location, struct name_context node, int64_t now_ms)
 {
     return location->role == MU_ROLE_UNKNOWN && location->sets_count == 0 &&
            MU_ANY(rule, location->rules, location->rules_count, bans_by_name(rule, node, now_ms));
+}
+
+bool
+mu_discovery_is_ban(const struct mu_config *config, const struct mu_config_location *location,
+                    const char *node)
+{
+    const struct mu_config_node *entry;
+
+    if (location->node) {
+        return location->score <= -MU_SCORE_INFINITY && mu_text_equal(location->node, node) &&
+               (location->role == MU_ROLE_UNKNOWN || location->role == MU_ROLE_STARTED) &&
+               location->sets_count == 0;
+    }
+    entry = mu_config_find_node(config, node);
+    /* A rule that does not change after the time 0 has always had this result. */
+    return has_ban_rule(
+        location,
+        (struct name_context){node, .kind = entry ? mu_config_node_kind(entry, false) : NULL}, 0);
+}
+
+bool
+mu_discovery_is_banned(const struct mu_config *config, uint32_t primitive, const char *node)
+{
+    return MU_ANY(one, config->locations, config->locations_count,
+                  is_about(config, one, primitive) && mu_discovery_is_ban(config, one, node));
 }
 
 bool
@@ -127,7 +148,7 @@ mu_discovery_excludes_node(const struct mu_config *config, uint32_t primitive, c
         if (location->discovery == MU_DISCOVERY_EXCLUSIVE) {
             return mu_discovery_is_disabled(config, primitive, node);
         }
-        is_banned |= has_ban_rule(location, node, now_ms);
+        is_banned |= has_ban_rule(location, (struct name_context){.node = node}, now_ms);
     }
     return is_banned || mu_discovery_is_disabled(config, primitive, node);
 }

@@ -4,7 +4,7 @@
 
 /* Discovery: evaluates the resource-discovery option of location constraints without a scheduler.
  *
- * Invariant: in doubt, a node counts as probed. The replicas apply messages with the first three
+ * Invariant: in doubt, a node counts as probed. The replicas apply messages with the first four
  * functions, so a change of their results needs a feature gate. */
 
 #include "model/config.h"
@@ -12,7 +12,11 @@
 /* Returns whether any constraint limits the probes of the primitive. */
 bool mu_discovery_is_limited(const struct mu_config *config, uint32_t primitive);
 
-/* Returns whether a constraint without a rule keeps the primitive off 'node'. */
+/* Returns whether 'location' bans 'node' at all times, by its name or its kind. */
+bool mu_discovery_is_ban(const struct mu_config *config, const struct mu_config_location *location,
+                         const char *node);
+
+/* Returns whether such a constraint keeps the primitive off 'node'. */
 bool mu_discovery_is_banned(const struct mu_config *config, uint32_t primitive, const char *node);
 
 /* Returns whether constraints keep probes and the resource off 'node', whatever rules yield. */

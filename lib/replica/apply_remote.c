@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/vec.h"
 #include "model/discovery.h"
 #include "model/lease.h"
 #include "model/lookup.h"
@@ -432,15 +433,23 @@ bans_doubt(const struct mu_state *state, struct mu_state_node *node)
 static const char *
 bans_list(struct mu_arena *arena, const struct mu_config *config, const char *node)
 {
+    MU_VEC(struct mu_config_location) bans = {0};
+    struct mu_config reduced = *config; /* It keeps the search short for each resource. */
     struct mu_text_buffer list;
 
-    if (!MU_ANY(one, config->locations, config->locations_count,
-                mu_text_equal_or_null(one->node, node))) {
+    for (uint32_t i = 0; i < config->locations_count; i++) {
+        if (mu_discovery_is_ban(config, &config->locations[i], node)) {
+            *mu_vec_add(arena, &bans) = config->locations[i];
+        }
+    }
+    if (bans.count == 0) {
         return NULL;
     }
+    reduced.locations = bans.items;
+    reduced.locations_count = (uint32_t)bans.count;
     mu_text_buffer_init(&list, arena);
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        if (mu_discovery_is_banned(config, i, node)) {
+        if (mu_discovery_is_banned(&reduced, i, node)) {
             mu_text_buffer_add(&list, "%s ", config->resources[i].id);
         }
     }
