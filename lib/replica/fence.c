@@ -1035,7 +1035,15 @@ mu_fence_end_by_boot(struct mu_apply *apply, struct mu_state_node *target)
     static const char how[] = "the node has rejoined after a reboot";
     struct mu_state_fence *fence = mu_state_find_fence(apply->state, target->id);
     bool is_unmet = mu_fence_request_is_off_pending(apply->state, target);
+    struct mu_fence_attempt attempt;
 
+    /* A virtual machine can be back before the agent has exited. */
+    if (fence && fence->state == MU_FENCE_RUNNING && fence->rounds == 0 && !*fence->reason &&
+        mu_fence_describe(apply->state, fence, apply->scratch, &attempt) && !attempt.is_lease) {
+        const int64_t began_ms = fence->due_ms - attempt.answer_ms - RESULT_SLACK_MS;
+
+        mu_fence_race_measure(apply->state, fence, apply->state->time_ms - began_ms);
+    }
     /* A device that has only failed gets no credit. */
     if (fence && (fence->rounds > 0 || *fence->reason) && !is_unmet &&
         mu_state_level(apply->state) >= MU_FEATURE_REASON_CODES) {
