@@ -378,6 +378,8 @@ class TextTest(OnFile):
         for line in ("colocation wish -50: b a", "order soft Optional: b a",
                      "order again Mandatory: a b"):
             self.assertNotIn("conflict: ", self.load(line))
+        self.load(f"primitive c {DUMMY} {MONITOR}\ncolocation next inf: c b")
+        self.assertIn('"apart" cannot be obeyed', self.load("colocation apart -inf: a c"))
 
     @needs_agents
     def test_commands_warn_as_loading_does(self):

@@ -15,11 +15,13 @@ is_mandatory_colocation(const struct mu_config_colocation *one)
            !one->node_attribute && abs(one->score) >= MU_SCORE_INFINITY;
 }
 
-/* The direction is irrelevant: two resources either share a node or do not. */
-static void
+/* The direction is irrelevant: two resources either share a node or do not. Returns whether it has
+ * found a conflict. */
+static bool
 colocations_check(const struct mu_config *config, struct mu_report *report)
 {
     struct mu_index pairs;
+    bool has_conflict = false;
 
     mu_index_init(&pairs, report->arena);
     for (uint32_t i = 0; i < config->colocations_count; i++) {
@@ -44,6 +46,61 @@ colocations_check(const struct mu_config *config, struct mu_report *report)
                               "them apart; remove one of the constraints",
                               other->id, one->id, config->resources[one->dependent].id,
                               config->resources[one->primary].id);
+            has_conflict = true;
+        }
+    }
+    return has_conflict;
+}
+
+/* 'links' leads from each resource to the representative of all that must share its node. */
+static uint32_t
+representative_find(uint32_t *links, uint32_t resource)
+{
+    while (links[resource] != resource) {
+        links[resource] = links[links[resource]];
+        resource = links[resource];
+    }
+    return resource;
+}
+
+static bool
+is_single(const struct mu_config *config, uint32_t resource)
+{
+    const struct mu_config_resource *top =
+        &config->resources[mu_config_outermost(config, resource)];
+
+    return top->kind == MU_RESOURCE_PRIMITIVE || top->kind == MU_RESOURCE_GROUP;
+}
+
+/* A chain ends at a clone, because two resources can be with different instances. */
+static void
+chains_check(const struct mu_config *config, struct mu_report *report)
+{
+    uint32_t *links = mu_arena_new(report->arena, uint32_t, config->resources_count + 1);
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        links[i] = i;
+    }
+    for (uint32_t i = 0; i < config->colocations_count; i++) {
+        const struct mu_config_colocation *one = &config->colocations[i];
+
+        if (is_mandatory_colocation(one) && one->score > 0 && is_single(config, one->dependent) &&
+            is_single(config, one->primary)) {
+            const uint32_t dependent = representative_find(links, one->dependent);
+
+            links[dependent] = representative_find(links, one->primary);
+        }
+    }
+    for (uint32_t i = 0; i < config->colocations_count; i++) {
+        const struct mu_config_colocation *one = &config->colocations[i];
+
+        if (is_mandatory_colocation(one) && one->score < 0 && one->dependent != one->primary &&
+            representative_find(links, one->dependent) ==
+                representative_find(links, one->primary)) {
+            mu_report_warning(
+                report, NULL, one->id,
+                "constraint \"%.80s\" cannot be obeyed: it keeps \"%.80s\" and \"%.80s\" apart, but a chain of other colocations keeps them on the same node; remove one of these constraints",
+                one->id, config->resources[one->dependent].id, config->resources[one->primary].id);
         }
     }
 }
@@ -84,6 +141,8 @@ orders_check(const struct mu_config *config, struct mu_report *report)
 void
 mu_contradiction_check_constraints(const struct mu_config *config, struct mu_report *report)
 {
-    colocations_check(config, report);
+    if (!colocations_check(config, report)) {
+        chains_check(config, report);
+    }
     orders_check(config, report);
 }
