@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "explain/annotate.h"
 #include "replica/state.h"
 #include "tools/common/cli/arguments.h"
@@ -146,6 +147,21 @@ events_run(struct mu_simulation *simulation, int argc, char **argv,
     return code;
 }
 
+/* The printed plan is the bare one, which can restart resources endlessly. */
+static void
+restraint_warn(struct mu_tool *tool, const struct mu_snapshot *snapshot, const struct mu_plan *bare)
+{
+    const char *restraint =
+        MU_ANY(one, bare->actions, bare->actions_count,
+               (one->task == MU_TASK_STOP || one->task == MU_TASK_DEMOTE) && !one->is_unavoidable)
+            ? mu_sched_plan(&tool->arena, snapshot, 0)->oscillation
+            : NULL;
+
+    if (restraint) {
+        mu_tool_warn(tool, "the cluster does not execute this plan: %s", restraint);
+    }
+}
+
 /* 'path' is where 'cib' was read, null: in the cluster. */
 static int
 run(struct mu_simulation *simulation, const char *path, struct mu_span cib,
@@ -179,6 +195,7 @@ run(struct mu_simulation *simulation, const char *path, struct mu_span cib,
             (void)mu_tool_answer(tool, answer);
         } else {
             mu_muster_simulate_print(simulation->snapshot, plan);
+            restraint_warn(tool, simulation->snapshot, plan);
         }
     }
     return code;
