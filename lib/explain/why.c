@@ -13,6 +13,7 @@
 #include "model/failure_mark.h"
 #include "model/names.h"
 #include "model/stateless.h"
+#include "model/update_mark.h"
 #include "sched/score.h"
 #include "sched/state.h"
 
@@ -519,8 +520,13 @@ static const char *
 node_remedy(const struct mu_why *why, uint32_t node)
 {
     const struct mu_plan_node *about = &why->plan->nodes_before[node];
+    const struct mu_status_node *status = &why->snapshot->status->nodes[node];
 
     if (about->is_standby && about->is_online && !about->is_pending) {
+        if (mu_update_mark_is_drained(
+                mu_pair_find(status->attributes, status->attributes_count, MU_UPDATE_MARK))) {
+            return "muster cluster update --abort";
+        }
         return mu_text_make(why->arena, "muster node online %s",
                             node_name(why, node));
     }
