@@ -216,8 +216,8 @@ degraded_explain(const struct mu_guard *guard, struct mu_arena *arena)
     }
     if (!mu_guard_blocks_majority(terms, answers) ||
         disks < mu_guard_disks_needed_to_prove_expiry(terms)) {
-        return missing_grants_append(guard, "too few voters or disks are left to confirm an expiry",
-                                     arena);
+        return missing_grants_append(
+            guard, "too few voters or disks are left to confirm that it has reset", arena);
     }
     if (mu_guard_blocks_majority(terms, records)) {
         return NULL;

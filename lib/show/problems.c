@@ -538,8 +538,9 @@ add_nodes(struct report *report)
             problem.detail = lost_next(node);
             break;
         case MU_NODE_STATE_DOWN:
-            problem.message = node->was_fenced ? "offline: fenced or confirmed off"
-                                               : "offline: shut down cleanly";
+            problem.message = !node->was_fenced        ? "offline: shut down cleanly"
+                              : node->is_confirmed_off ? "offline: confirmed off by a user"
+                                                       : "offline: fenced";
             problem.detail = node->was_fenced
                                  ? "if the node is powered off, boot it; it rejoins when musterd "
                                    "is started on it, if its authkey and links are current"

@@ -234,8 +234,8 @@ judge_race(const struct mu_finding_view *view, struct mu_diagnostics *findings)
         delays[first].ms > 0
             ? "the fencing delay is the same for both nodes, so both might be "
               "powered off"
-            : "by default, one node has a head start of 5 to 30 s, depending on the slowest "
-              "fencing or the device's timeout, so both might be powered off if the fence device takes longer");
+            : "one node has a head start, by default 5 s, but both are powered off if the fence "
+              "device is slower than expected");
 }
 
 /* Told once, for the node whose loss moves most. */

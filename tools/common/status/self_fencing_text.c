@@ -29,10 +29,11 @@ mu_self_fencing_text_armed_count(const json_t *status, struct mu_arena *arena)
     if (unknown == online) {
         return online == 0 ? "applies to no online node" : "arming unknown";
     }
-    return mu_text_make(arena, "%lld of %lld armed%s%s", armed, online,
-                        fenceable < armed ? mu_text_make(arena, " but %lld fenceable", fenceable)
-                                          : "",
-                        unknown > 0 ? mu_text_make(arena, ", %lld unknown", unknown) : "");
+    return mu_text_make(
+        arena, "%lld of %lld armed%s%s", armed, online,
+        fenceable < armed ? mu_text_make(arena, " but %lld cannot be fenced now", armed - fenceable)
+                          : "",
+        unknown > 0 ? mu_text_make(arena, ", %lld unknown", unknown) : "");
 }
 
 static void
@@ -73,7 +74,7 @@ mu_self_fencing_text_summarize(const json_t *status, struct mu_arena *arena)
                            mu_seconds_format(arena, mu_field_number(summary, "failover_ms")));
     }
     if (mu_field_number(summary, "outage_ms") > 0) {
-        mu_text_buffer_add(&text, ", survives a %s outage",
+        mu_text_buffer_add(&text, ", survives %s without network",
                            mu_seconds_format(arena, mu_field_number(summary, "outage_ms")));
     }
     if (json_is_object(witness)) {

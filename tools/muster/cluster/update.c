@@ -216,10 +216,12 @@ disabled_at_boot_warn(struct mu_tool *tool, const struct mu_update *update)
 static void
 risks_warn(const struct mu_tool *tool)
 {
-    mu_tool_warn(tool, "a clustered service that the command starts runs twice until the command "
-                       "exits or the node reboots; disable the units of such services");
-    mu_tool_warn(tool, "while its command runs, a node takes over no service, even as "
-                       "the last node; --abort then releases it, if the cluster can store changes");
+    mu_tool_warn(
+        tool,
+        "if your command starts a clustered service, that service runs twice; disable its systemd unit first");
+    mu_tool_warn(
+        tool,
+        "no service can fail over to a node while the command runs there; in an emergency, run \"muster cluster update --abort\"");
 }
 
 /* 'state' has the new update, before its first step. */

@@ -562,10 +562,10 @@ array_read(struct reader *reader)
         return code;
     }
     if (mu_field_text(job, "kind")) {
-        return mu_tool_fail(reader->tool, "job %" PRIu64 " is no array: %s", reader->id,
+        return mu_tool_fail(reader->tool, "job %" PRIu64 " is not an array job: %s", reader->id,
                             mu_field_text_equals(job, "kind", "map")
                                 ? "the output of a map is not kept; run \"muster job map\" again"
-                                : "all its output is that of its first task; omit --all");
+                                : "it has only one output for all its nodes; omit --all");
     }
     if (mu_field_text(job, "output")) {
         return mu_tool_fail(reader->tool,
