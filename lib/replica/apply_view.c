@@ -218,7 +218,7 @@ others_doubt(struct mu_state *state)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
 
-        if (node->is_remote || node->state == MU_NODE_STATE_UNKNOWN) {
+        if (node->is_remote) {
             continue;
         }
         node->is_unheard = node->state == MU_NODE_STATE_LOST_GRACE;

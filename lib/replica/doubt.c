@@ -6,16 +6,10 @@
 
 static const char CAUSE[] = "it might have been in a membership that this node has missed";
 
-static bool
-is_provisional(const struct mu_state_node *node)
-{
-    return mu_state_is_voter(node) && node->state == MU_NODE_STATE_UNKNOWN && node->is_unheard;
-}
-
 bool
 mu_doubt_is_recorded_down(const struct mu_state_node *node)
 {
-    return node->state == MU_NODE_STATE_DOWN || is_provisional(node);
+    return node->state == MU_NODE_STATE_DOWN || node->is_doubted;
 }
 
 static bool
@@ -30,8 +24,10 @@ doubt_confirm(struct mu_apply *apply, struct mu_state_node *node)
 {
     node->boot_id = "";
     node->incarnation = 0;
-    node->was_fenced = node->is_confirmed_off = node->is_unheard = false;
-    mu_apply_node_state(apply, node, MU_NODE_STATE_UNKNOWN, CAUSE);
+    node->was_fenced = node->is_confirmed_off = node->is_doubted = false;
+    if (node->state == MU_NODE_STATE_DOWN) {
+        mu_apply_node_state(apply, node, MU_NODE_STATE_UNKNOWN, CAUSE);
+    }
 }
 
 static void
@@ -41,7 +37,7 @@ doubt_withdraw(struct mu_apply *apply, struct mu_state_node *node)
 
     mu_fence_end(apply, node->id, false, cause);
     mu_apply_node_state(apply, node, MU_NODE_STATE_DOWN, cause);
-    node->is_newly_down = false;
+    node->is_newly_down = node->is_doubted = false;
 }
 
 /* If all absent voters have left in order, a ring without daemons is only a planned stop. */
@@ -73,15 +69,20 @@ mu_doubt_on_view(struct mu_apply *apply, const struct mu_body_view *view, bool w
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
+        const struct mu_state_fence *fence =
+            node->is_doubted ? mu_state_find_fence(state, node->id) : NULL;
+        const bool is_requested = fence && fence->client; /* A user's fencing is not cancelled. */
 
-        if (is_provisional(node) && (!is_supported || is_in_view(view, node->id))) {
+        node->is_doubted &= node->state != MU_NODE_STATE_DOWN;
+        if (node->is_doubted && (!is_supported || is_requested || is_in_view(view, node->id))) {
             doubt_confirm(apply, node);
-        } else if (is_provisional(node) && view->members_count >= mu_state_majority(state)) {
+        } else if (node->is_doubted && view->members_count >= mu_state_majority(state)) {
             doubt_withdraw(apply, node);
         } else if (is_silent && mu_state_is_voter(node) && node->state == MU_NODE_STATE_DOWN &&
                    !node->is_newly_down && !is_in_view(view, node->id)) {
             mu_apply_node_state(apply, node, MU_NODE_STATE_UNKNOWN, CAUSE);
-            node->is_unheard = true;
+            node->is_doubted = true;
+            state->quorate_since_ms = state->time_ms; /* The other daemons get time to return. */
         }
     }
 }

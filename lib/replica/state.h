@@ -104,6 +104,7 @@ struct mu_state_node {
     bool was_fenced;        /* DOWN because of a fencing. */
     bool is_confirmed_off;  /* By a user, and it has not joined since. */
     bool is_newly_down;     /* Since the state was last complete. */
+    bool is_doubted;        /* UNKNOWN, UNCLEAN: only provisionally; see doubt.h. */
     bool is_unheard;        /* LOST_GRACE, UNCLEAN: it may have done more than is recorded. */
     bool is_remote;         /* It is no voter; see mu_state_is_voter(). */
     uint32_t executor_id;   /* Remote: see mu_state_find_executor(). Else 0. */
