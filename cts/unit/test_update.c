@@ -266,7 +266,9 @@ START_TEST(test_a_failed_node_is_the_last_resort)
     configure_with("<primitive id='db' class='systemd' type='db'/>",
                    "<rsc_location id='ban' rsc='db' node='n3' score='-INFINITY'/>");
     ck_assert(!is_in_standby(0));
-    state.nodes[1].state = MU_NODE_STATE_ACTIVE;
+    configure_with("<primitive id='db' class='systemd' type='db'/>"
+                   "<primitive id='web' class='systemd' type='web'/>",
+                   "<rsc_location id='ban' rsc='db' node='n3' score='-INFINITY'/>");
     ck_assert(is_in_standby(0));
 }
 END_TEST

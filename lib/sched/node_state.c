@@ -10,6 +10,7 @@
 #include "model/lease.h"
 #include "model/lookup.h"
 #include "model/update_mark.h"
+#include "sched/ties.h"
 
 static const char *const CAUSES[] = {
     [MU_UNCLEAN_UNSEEN] = "it has not joined since the cluster started",
@@ -348,35 +349,38 @@ is_available_member(const struct mu_sched_node *node)
            (node->is_held || !(node->is_standby || node->is_shutting_down));
 }
 
-/* Returns whether 'primitive' has lost its other members, and is banned from those that are left. */
+/* Fence devices, connections and plain clones also run on a node that serves no client. */
 static bool
-is_stranded(const struct mu_sched *sched, uint32_t primitive, const struct mu_sched_node *last)
+is_service(struct mu_sched_resource *resource)
 {
-    bool has_lost_member = false;
+    const struct mu_sched_resource *clone = mu_state_clone_of(resource);
 
-    for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        const struct mu_sched_node *node = &sched->nodes[i];
-
-        if (node != last && !node->is_remote &&
-            !mu_discovery_is_banned(sched->config, primitive, node->status->name)) {
-            if (is_available_member(node)) {
-                return false;
-            }
-            has_lost_member = true;
-        }
-    }
-    return has_lost_member && !mu_discovery_is_banned(sched->config, primitive, last->status->name);
+    return resource->kind == MU_RESOURCE_PRIMITIVE && resource->config != MU_STATE_NONE &&
+           !resource->is_fence_device && !resource->is_connection &&
+           (!clone || clone->traits->is_promotable);
 }
 
+/* Returns whether every service is banned from 'node', or is tied to one that is. A ban on the
+ * node 'last' too shows that the tied resources are meant for different nodes. */
 static bool
-is_last_resort(const struct mu_sched *sched, const struct mu_sched_node *node)
+is_quorum_only(const struct mu_sched *sched, const struct mu_sched_node *node,
+               const struct mu_sched_node *last)
 {
-    const struct mu_config *config = sched->config;
+    const uint32_t *ties = mu_ties_find(sched->arena, sched->config);
+    bool *is_banned = mu_arena_new(sched->arena, bool, sched->config->resources_count + 1);
+    bool has_ban = false;
 
-    return !MU_ANY(other, sched->nodes, sched->nodes_count, is_available_member(other)) ||
-           MU_ANY(one, config->resources, config->resources_count,
-                  one->kind == MU_RESOURCE_PRIMITIVE && one->agent_class != MU_AGENT_FENCE &&
-                      is_stranded(sched, (uint32_t)(one - config->resources), node));
+    for (uint32_t i = 0; i < sched->config->resources_count; i++) {
+        if (sched->config->resources[i].agent_class != MU_AGENT_FENCE &&
+            mu_discovery_is_banned(sched->config, i, node->status->name)) {
+            is_banned[ties[i]] = has_ban = true;
+        }
+    }
+    for (uint32_t i = 0; has_ban && i < sched->config->resources_count; i++) {
+        is_banned[ties[i]] &= !mu_discovery_is_banned(sched->config, i, last->status->name);
+    }
+    return has_ban && MU_ALL(one, sched->resources.items, sched->resources.count,
+                             !is_service(*one) || is_banned[ties[(*one)->config]]);
 }
 
 /* Half-installed software is a risk, but the alternative is a certain outage. */
@@ -386,7 +390,9 @@ last_resort_admit(struct mu_sched *sched)
     for (uint32_t i = 0; sched->is_updating && i < sched->nodes_count; i++) {
         struct mu_sched_node *node = &sched->nodes[i];
 
-        if (!node->is_pending && has_failed_update(node) && is_last_resort(sched, node)) {
+        if (!node->is_pending && has_failed_update(node) &&
+            !MU_ANY(other, sched->nodes, sched->nodes_count,
+                    is_available_member(other) && !is_quorum_only(sched, other, node))) {
             node->is_standby = attribute_is_true(sched, i, "standby");
         }
     }
