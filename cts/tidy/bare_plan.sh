@@ -29,6 +29,7 @@ restrict '\<mu_sched_run\>' 'lib/sched/|lib/explain/annotate\.c' \
     'call mu_sched_plan() or mu_annotate_plan()'
 restrict '\<mu_bare_(place|plan)\>' 'lib/sched/(bare\.[ch]|replan\.c)' \
     'only lib/sched/replan.c may run a placement, so that their number stays bounded'
-restrict '\<mu_replan_run\>' 'lib/sched/(replan\.[ch]|sched\.c|suspension\.c)' \
+restrict '\<mu_replan_run\>' 'lib/sched/(replan\.[ch]|stages\.c|suspension\.c)' \
     'a rule proposes another input to lib/sched/replan.c, and does not plan by itself'
+restrict '\<mu_stages_run\>' 'lib/sched/(stages\.[ch]|replan\.h|sched\.c|damper\.c)' 'call mu_sched_plan()'
 exit $status

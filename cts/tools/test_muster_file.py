@@ -277,11 +277,12 @@ class FileTest(OnFile):
         content = self.content().replace('expected="member"/>', (
             'expected="member"><lrm id="1"><lrm_resources>'
             '<lrm_resource id="web" class="ocf" provider="heartbeat" type="Dummy">'
-            '<lrm_rsc_op id="web_last_0" operation="start" call-id="1" rc-code="0" op-status="0" interval="0"/>'
-            '</lrm_resource></lrm_resources></lrm></node_state>'))
+            '<lrm_rsc_op id="web_last_0" operation="start" call-id="1" rc-code="0" op-status="0" interval="0" '
+            'op-digest="f2317cad3d54cec5d7d7aa7d0bf35cf8"/></lrm_resource></lrm_resources></lrm></node_state>'))
         with open(self.path, "w", encoding="utf-8") as file:
             file.write(content)
-        self.assertIn("does not execute this plan", self.run_tool("simulate").stderr)
+        done = self.run_tool("simulate")
+        self.assertIn("does not execute this plan", done.stderr, done.stdout)
 
     @needs_agents
     def test_the_recommended_timeout_is_that_of_the_check_level(self):

@@ -51,9 +51,8 @@ action_digest(const struct mu_snapshot *snapshot, const struct mu_action *action
     return mu_digest_of(fields, sizeof(fields)).low;
 }
 
-/* The loss of quorum or of a ticket can require a stop that was avoidable before. */
-static uint64_t
-permissions_digest(const struct mu_snapshot *snapshot)
+uint64_t
+mu_attempt_digest_permissions(const struct mu_snapshot *snapshot)
 {
     uint64_t digest = snapshot->is_quorate;
 
@@ -84,13 +83,12 @@ consequences_digest(struct mu_arena *arena, const struct mu_snapshot *snapshot,
 }
 
 const struct mu_attempt *
-mu_attempts_find(struct mu_arena *arena, const struct mu_snapshot *snapshot,
-                 const struct mu_plan *plan, const uint32_t *ties)
+mu_attempt_list(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                const struct mu_plan *plan, const uint32_t *ties)
 {
     const struct mu_config *config = snapshot->config;
     struct mu_attempt *all = mu_arena_new(arena, struct mu_attempt, config->resources_count + 1);
     const uint64_t *digests = consequences_digest(arena, snapshot, plan);
-    const uint64_t permissions = permissions_digest(snapshot);
 
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *action = &plan->actions[i];
@@ -102,7 +100,7 @@ mu_attempts_find(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         one = &all[ties[action->primitive]];
         one->service = name_digest(config->resources[ties[action->primitive]].id);
         if (mu_converge_is_state_change(action)) {
-            one->work += digests[i] + permissions;
+            one->work += digests[i];
         } else if (is_deactivation(action)) {
             one->active_count--;
         }

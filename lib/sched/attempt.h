@@ -17,8 +17,10 @@ struct mu_attempt {
 };
 
 /* Returns an entry for each resource. That of a service is at its index in 'ties' (ties.h). */
-const struct mu_attempt *mu_attempts_find(struct mu_arena *arena,
-                                          const struct mu_snapshot *snapshot,
-                                          const struct mu_plan *plan, const uint32_t *ties);
+const struct mu_attempt *mu_attempt_list(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+                                         const struct mu_plan *plan, const uint32_t *ties);
+
+/* Returns a digest of the quorum and the tickets. A stop after their loss is no repetition. */
+uint64_t mu_attempt_digest_permissions(const struct mu_snapshot *snapshot);
 
 #endif /* MU_SCHED_ATTEMPT_H */

@@ -32,6 +32,7 @@ struct record {
 
 struct mu_damper {
     struct mu_arena *arena;
+    uint64_t permissions; /* Under which the records were made. */
     MU_VEC(struct record) records;
     struct mu_map by_work;  /* 1 + the index of a record. */
     struct mu_map services; /* 1 for each that has a record. */
@@ -54,7 +55,7 @@ static void
 records_clear(struct mu_damper *damper)
 {
     mu_arena_done(damper->arena);
-    *damper = (struct mu_damper){.arena = damper->arena};
+    *damper = (struct mu_damper){.arena = damper->arena, .permissions = damper->permissions};
     mu_map_init(&damper->by_work, damper->arena);
     mu_map_init(&damper->services, damper->arena);
 }
@@ -150,7 +151,7 @@ plan_record(struct round *round, const struct mu_plan *plan)
 {
     const uint32_t count = round->snapshot->config->resources_count;
     const struct mu_attempt *attempts =
-        mu_attempts_find(round->arena, round->snapshot, plan, round->ties);
+        mu_attempt_list(round->arena, round->snapshot, plan, round->ties);
     bool has_grown = false;
 
     round->is_busy = false;
@@ -200,7 +201,12 @@ mu_damper_apply(struct mu_damper *damper, struct mu_arena *arena,
 {
     struct round round = {
         .damper = damper, .arena = arena, .snapshot = snapshot, .revision = revision};
+    const uint64_t permissions = mu_attempt_digest_permissions(snapshot);
 
+    if (damper->permissions != permissions) {
+        damper->permissions = permissions;
+        records_clear(damper);
+    }
     if (plan->suspension ||
         (damper->records.count == 0 &&
          !MU_ANY(one, plan->actions, plan->actions_count, mu_converge_is_avoidable(one)))) {

@@ -452,23 +452,6 @@ is_change(const struct mu_status_op *op)
     return false;
 }
 
-/* On one node call ids tell; between nodes only times do. */
-static bool
-is_newer(const struct mu_status_op *a, const struct mu_status_op *b,
-         bool is_same_node)
-{
-    if (a == b) {
-        return false;
-    }
-    if (is_same_node && a->call_id >= 0 && b->call_id >= 0) {
-        return a->call_id > b->call_id;
-    }
-    if (a->call_id >= 0 && b->call_id >= 0) {
-        return b->last_change_ms != 0 && a->last_change_ms > b->last_change_ms;
-    }
-    return a->transition > b->transition;
-}
-
 static bool
 has_newer_op(const struct move *move, uint32_t node,
              const struct mu_status_op *since, bool is_same_node)
@@ -476,7 +459,7 @@ has_newer_op(const struct move *move, uint32_t node,
     const struct mu_status_resource *known = move_history_find(move, node);
 
     return known && MU_ANY(op, known->ops, known->ops_count,
-                           is_change(op) && is_newer(op, since, is_same_node));
+                           is_change(op) && mu_history_order_is_newer(op, since, is_same_node));
 }
 
 enum { RC_OK = 0, RC_NOT_RUNNING = 7, RC_UNKNOWN = 193 };
@@ -514,7 +497,7 @@ has_newer_state(const struct move *move, uint32_t node,
     known = move_history_find(move, node);
     return known && MU_ANY(op, known->ops, known->ops_count,
                            op->task == MU_OP_TASK_MONITOR && op->rc == RC_NOT_RUNNING &&
-                               is_newer(op, since, is_same_node));
+                               mu_history_order_is_newer(op, since, is_same_node));
 }
 
 static void
@@ -988,13 +971,13 @@ has_cycled_since(const struct mu_history *history, const struct mu_sched_resourc
         }
         if (start > stop) {
             if (known->ops[start].task != MU_OP_TASK_START ||
-                !is_newer(&known->ops[start], history->op, is_here)) {
+                !mu_history_order_is_newer(&known->ops[start], history->op, is_here)) {
                 return false;
             }
             has_cycled = true;
         } else if (stop >= 0) {
             has_cycled |=
-                known->ops[stop].rc == MU_RC_OK && is_newer(&known->ops[stop], history->op, is_here);
+                known->ops[stop].rc == MU_RC_OK && mu_history_order_is_newer(&known->ops[stop], history->op, is_here);
         }
     }
     return has_cycled;

@@ -91,3 +91,19 @@ mu_history_order_records(struct mu_arena *arena, const struct mu_status_node *st
     }
     return order;
 }
+
+bool
+mu_history_order_is_newer(const struct mu_status_op *a, const struct mu_status_op *b,
+                          bool is_same_node)
+{
+    if (a == b) {
+        return false;
+    }
+    if (is_same_node && a->call_id >= 0 && b->call_id >= 0) {
+        return a->call_id > b->call_id;
+    }
+    if (a->call_id >= 0 && b->call_id >= 0) {
+        return b->last_change_ms != 0 && a->last_change_ms > b->last_change_ms;
+    }
+    return a->transition > b->transition;
+}

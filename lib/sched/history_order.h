@@ -13,4 +13,8 @@
  * be, the one that was started last comes first, and so is kept. */
 uint32_t *mu_history_order_records(struct mu_arena *arena, const struct mu_status_node *status);
 
+/* Returns whether 'a' is newer than 'b'. Call IDs decide on one node, and times between nodes. */
+bool mu_history_order_is_newer(const struct mu_status_op *a, const struct mu_status_op *b,
+                               bool is_same_node);
+
 #endif /* MU_SCHED_HISTORY_ORDER_H */

@@ -577,7 +577,7 @@ after_fill(struct mu_sched *sched, const struct mu_sched_action *action,
 }
 
 static bool
-is_unavoidable(const struct mu_sched *sched, const struct mu_sched_resource *resource,
+is_unavoidable(const struct mu_sched *sched, struct mu_sched_resource *resource,
                uint32_t index)
 {
     const struct mu_sched_node *node = &sched->nodes[index];
@@ -587,7 +587,8 @@ is_unavoidable(const struct mu_sched *sched, const struct mu_sched_resource *res
      * from its own replicas. */
     return (resource->is_failed && !resource->container) || resource->is_outdated ||
            resource->is_target_stopped ||
-           (resource->is_unwelcome && resource->is_unique && !node->replica) ||
+           (resource->is_unwelcome && !node->replica &&
+            (resource->is_unique || mu_state_top(resource)->scores[index] <= -MU_SCORE_INFINITY)) ||
            node->is_unclean || node->is_standby ||
            (node->is_remote ? node->was_shutting_down : node->is_shutting_down);
 }
@@ -625,7 +626,7 @@ action_fill(struct mu_sched *sched, const struct mu_sched_action *action,
             strcmp(resource->id, resource->name) == 0 ? NULL : resource->id;
         out->primitive = resource->config;
         out->is_unavoidable =
-            action->node != MU_STATE_NONE && is_unavoidable(sched, resource, action->node);
+            action->node != MU_STATE_NONE && is_unavoidable(sched, action->resource, action->node);
         out->agent.class_name = resource->class_name;
         out->agent.provider = resource->provider;
         out->agent.type = resource->type;
