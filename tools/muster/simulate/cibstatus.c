@@ -205,6 +205,10 @@ mu_muster_cibstatus_op(struct mu_tool *tool, int argc, char **argv)
                             "can be simulated",
                             argv[2]);
     }
+    if (argc > 4) {
+        mu_tool_warn(tool, "status \"%s\" has no effect: every failure is simulated as an error "
+                           "of the agent", argv[3]);
+    }
     return add_event(tool,
                      mu_text_make(&tool->arena, "fail %s%s%s %s", argv[1],
                                   argc == 3 ? "" : "@",
