@@ -56,9 +56,12 @@ class Workspace:
         self.source = TOP if build else self.work / "source"
         self.build = build.resolve() if build else self.source / "build"
         self.build.mkdir(parents=True, exist_ok=True)
+        cache = os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache")
         self.environment = dict(
             os.environ, PATH=f"/usr/lib/ccache:{os.environ.get('PATH', os.defpath)}:/usr/sbin:/sbin",
             CCACHE_BASEDIR=str(self.source), CCACHE_NOHASHDIR="1", MAKEFLAGS="",
+            # The packages are built with another home directory, and under a temporary name.
+            CCACHE_DIR=os.environ.get("CCACHE_DIR") or f"{cache}/ccache", CCACHE_IGNOREOPTIONS="-ffile-prefix-map=*",
             PYTHONDONTWRITEBYTECODE="1", PYTHONUNBUFFERED="1")
 
     def interrupt(self, *_: object) -> None:
