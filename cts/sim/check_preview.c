@@ -216,6 +216,18 @@ record_disruptions(struct mu_sim *sim, struct mu_review_outcome *outcome)
     }
 }
 
+/* A refused change has no plans, but a timer can still be due. */
+static const struct mu_plan_chain *
+idle_chain_make(struct mu_arena *arena, const struct mu_snapshot *snapshot)
+{
+    struct mu_plan_chain *chain = mu_arena_new(arena, struct mu_plan_chain, 1);
+    const struct mu_plan *plan = snapshot ? mu_sched_plan(arena, snapshot, 0) : NULL;
+
+    chain->steps[0] = (struct mu_plan_step){.snapshot = snapshot, .plan = plan, .expected = plan};
+    chain->count = plan ? 1 : 0;
+    return chain;
+}
+
 static void
 preview_request(struct mu_sim *sim, uint32_t node, const struct mu_request *request)
 {
@@ -247,6 +259,9 @@ preview_request(struct mu_sim *sim, uint32_t node, const struct mu_request *requ
         }
         record_disruptions(sim, outcome);
         self->chain = outcome->chain;
+    } else {
+        self->chain =
+            idle_chain_make(arena, mu_state_make_snapshot(state, coordinator, wall_ms, arena));
     }
 }
 
