@@ -543,9 +543,9 @@ add_nodes(struct report *report)
                                                        : "offline: fenced";
             problem.detail = node->was_fenced
                                  ? "if the node is powered off, boot it; it rejoins when musterd "
-                                   "is started on it, if its authkey and links are current"
-                                 : "the node rejoins when musterd is started on it, if its "
-                                   "authkey and links are current";
+                                   "starts; if it does not, check its authkey and corosync.conf"
+                                 : "the node rejoins when musterd starts; if it does not, check its "
+                                   "authkey and corosync.conf";
             break;
         case MU_NODE_STATE_LEAVING:
         case MU_NODE_STATE_ACTIVE:

@@ -155,10 +155,11 @@ static const char *
 lease_problem_advice(const struct mu_leases *leases, uint32_t node, bool is_fenceable)
 {
     if (leases->nodes[node].is_bound) {
-        return is_fenceable ? "restore the missing voters or disks; until then, only a fence "
-                              "device can fence the node"
-                            : "restore the missing voters or disks; until then, the node's "
-                              "resources are not recovered if it fails";
+        return is_fenceable
+                   ? "bring the missing nodes, witness or disks back online; until then, only a fence "
+                     "device can fence the node"
+                   : "bring the missing nodes, witness or disks back online; until then, the node's "
+                     "resources are not recovered if it fails";
     }
     if (is_fenceable) {
         return "until the cause is fixed, only a fence device can fence the node";
