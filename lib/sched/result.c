@@ -294,10 +294,12 @@ edge_weight(const struct mu_edge *edge)
                    ? 2
                    : 3;
     }
-    return edge->first->resource && edge->then->resource &&
-                   edge->first->resource != edge->then->resource
-               ? 4
-               : 5;
+    if (!edge->first->resource || !edge->then->resource ||
+        edge->first->resource == edge->then->resource) {
+        return 6;
+    }
+    /* Within a clone, the order keeps two instances from being promoted at once. */
+    return mu_state_top(edge->first->resource) == mu_state_top(edge->then->resource) ? 5 : 4;
 }
 
 /* Constraints are given up, those that are only a matter of order before what
