@@ -616,12 +616,14 @@ mu_inject_plan(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     return mu_inject_plan_with_failure(arena, snapshot, plan, MU_PLAN_NONE);
 }
 
+/* A new plan would repeat a notification or an unfencing, but its end releases its successors. */
 static bool
 ends_step(const struct mu_action *action)
 {
     return action->kind == MU_ACTION_PSEUDO
                ? mu_plan_is_implied_fencing(action)
-               : action->task != MU_TASK_NOTIFY && action->task != MU_TASK_CANCEL;
+               : action->task != MU_TASK_NOTIFY && action->task != MU_TASK_CANCEL &&
+                     action->task != MU_TASK_FENCE_ON;
 }
 
 static bool

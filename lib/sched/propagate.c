@@ -1268,6 +1268,37 @@ promotions_withhold(struct mu_sched *sched)
     return is_changed;
 }
 
+static bool
+is_planned(const struct mu_sched_action *action, enum mu_verb verb)
+{
+    return action->verb == verb && action->resource &&
+           action->resource->kind == MU_RESOURCE_PRIMITIVE && is_done(action);
+}
+
+static bool
+is_role_change(const struct mu_sched_action *action)
+{
+    return is_planned(action, MU_VERB_START) || is_planned(action, MU_VERB_DEMOTE) ||
+           is_planned(action, MU_VERB_STOP) ||
+           (is_planned(action, MU_VERB_PROMOTE) &&
+            (action->in_flight || action->resource->role != MU_ROLE_PROMOTED ||
+             action->resource->is_failed));
+}
+
+/* A start that is blocked would imply the promotion of a promoted instance in every plan. */
+static void
+repeated_promotions_drop(struct mu_sched *sched)
+{
+    if (MU_ANY(one, sched->actions.items, sched->actions.count, is_role_change(*one))) {
+        return;
+    }
+    for (size_t i = 0; i < sched->actions.count; i++) {
+        if (is_planned(sched->actions.items[i], MU_VERB_PROMOTE)) {
+            sched->actions.items[i]->flags |= MU_FLAG_OPTIONAL;
+        }
+    }
+}
+
 void
 mu_propagate_run(struct mu_sched *sched)
 {
@@ -1291,5 +1322,8 @@ mu_propagate_run(struct mu_sched *sched)
     everything_update(sched);
     while (promotions_withhold(sched)) {
         queue_drain(sched);
+    }
+    if (!(sched->flags & MU_SCHED_BARE)) {
+        repeated_promotions_drop(sched);
     }
 }

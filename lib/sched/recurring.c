@@ -382,6 +382,10 @@ mu_recurring_act(struct mu_sched *sched, struct mu_sched_resource *resource)
     if (resource->is_restored && (sched->is_maintenance || resource->traits->is_in_maintenance)) {
         return; /* The next plan would cancel its monitors. */
     }
+    if (!resource->is_managed && !resource->is_unique && resource->running_on.count > 1 &&
+        !(sched->flags & MU_SCHED_BARE)) {
+        return; /* After a failed migration, the result would count for another instance. */
+    }
     if (resource->assigned != MU_STATE_NONE &&
         (resource->next_role != MU_ROLE_STOPPED || !resource->is_managed)) {
         start = mu_action_of(sched, resource, MU_VERB_START, resource->assigned,
