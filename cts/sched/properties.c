@@ -124,12 +124,25 @@ time_advance(struct mu_arena *arena, const struct mu_snapshot *snapshot)
     return later;
 }
 
+/* Returns whether 'row' is another record of the same anonymous instance as 'previous', which no
+ * plan stops. A simulation cannot tell which of the two a result belongs to. */
+static bool
+is_same_anonymous(const struct mu_plan *state, const struct mu_status_resource *previous,
+                  const struct mu_status_resource *row)
+{
+    return MU_ANY(place, state->after, state->after_count,
+                  place->instance && !place->is_managed &&
+                      mu_text_is_instance(previous->id, place->resource) &&
+                      mu_text_is_instance(row->id, place->resource));
+}
+
 /* A daemon has flights instead of pending entries in its history. */
 static const struct mu_snapshot *
-pending_ops_drop(struct mu_arena *arena, const struct mu_snapshot *file)
+history_adapt(struct mu_arena *arena, const struct mu_snapshot *file)
 {
     struct mu_snapshot *copy = mu_arena_copy(arena, file, sizeof(*copy));
     struct mu_status *status = mu_arena_copy(arena, file->status, sizeof(*status));
+    const struct mu_plan *state = mu_sched_plan(arena, file, MU_SCHED_BARE);
 
     copy->status = status;
     status->nodes =
@@ -138,6 +151,7 @@ pending_ops_drop(struct mu_arena *arena, const struct mu_snapshot *file)
         struct mu_status_node *node = &status->nodes[i];
         struct mu_status_resource *rows =
             mu_arena_copy(arena, node->resources, node->resources_count * sizeof(*rows));
+        uint32_t kept = 0;
 
         node->resources = rows;
         for (uint32_t k = 0; k < node->resources_count; k++) {
@@ -145,7 +159,11 @@ pending_ops_drop(struct mu_arena *arena, const struct mu_snapshot *file)
                    rows[k].ops[rows[k].ops_count - 1].status == MU_OP_STATUS_PENDING) {
                 rows[k].ops_count--;
             }
+            if (kept == 0 || !is_same_anonymous(state, &rows[kept - 1], &rows[k])) {
+                rows[kept++] = rows[k];
+            }
         }
+        node->resources_count = kept;
     }
     return copy;
 }
@@ -155,7 +173,7 @@ pending_ops_drop(struct mu_arena *arena, const struct mu_snapshot *file)
 static const struct mu_snapshot *
 live_make(struct mu_arena *arena, const struct mu_snapshot *file)
 {
-    const struct mu_snapshot *live = pending_ops_drop(arena, file);
+    const struct mu_snapshot *live = history_adapt(arena, file);
 
     live = mu_audit_remote_fill_node_states(arena, live, mu_sched_plan(arena, live, MU_SCHED_STATE));
     for (uint32_t i = 0; i < file->status->nodes_count; i++) {
@@ -217,6 +235,57 @@ steps_check(struct look *look, const struct mu_snapshot *now)
         }
         now = next.after;
     }
+}
+
+/* An old history can have two records of the one anonymous instance on a node. */
+static bool
+is_second_record(const struct mu_plan *plan, const struct mu_plan_placement *place)
+{
+    return MU_ANY(other, plan->before, (uint32_t)(place - plan->before),
+                  other->node == place->node && other->role > MU_ROLE_STOPPED &&
+                      other->primitive == place->primitive && other->instance);
+}
+
+/* A daemon takes a connection over without any fencing, because a remote node accepts only one. */
+static bool
+is_live_connection(const struct mu_snapshot *snapshot, const char *id)
+{
+    return MU_ANY(node, snapshot->status->nodes, snapshot->status->nodes_count,
+                  node->remote_state != MU_REMOTE_STATE_UNSET && strcmp(node->name, id) == 0);
+}
+
+/* Summarizes the changes that 'action' waits for, also through other actions. */
+static const char *
+predecessors_text(struct mu_arena *arena, const struct mu_plan *plan, const char *const *texts,
+                  uint32_t action)
+{
+    bool *is_seen = mu_arena_new(arena, bool, plan->actions_count);
+    MU_VEC(uint32_t) open = {0};
+    uint64_t digest = 0;
+    unsigned count = 0;
+
+    *mu_vec_add(arena, &open) = action;
+    while (open.count > 0) {
+        const struct mu_action *then = &plan->actions[open.items[--open.count]];
+
+        for (uint32_t k = 0; k < then->after_count; k++) {
+            const uint32_t first = then->after[k];
+
+            /* The plan is right without a sparing edge too. */
+            if (is_seen[first] || mu_plan_is_sparing(then, k)) {
+                continue;
+            }
+            is_seen[first] = true;
+            *mu_vec_add(arena, &open) = first;
+            if (plan->actions[first].kind != MU_ACTION_PSEUDO &&
+                plan->actions[first].task != MU_TASK_MONITOR) {
+                digest += mu_digest_of(texts[first], strlen(texts[first])).low;
+                count++;
+            }
+        }
+    }
+    return mu_text_make(arena, "%s after %u changes (%llx)", texts[action], count,
+                        (unsigned long long)digest);
 }
 
 static bool
@@ -426,7 +495,8 @@ starts_check(struct look *look, uint32_t start)
             return;
         }
         /* An instance takes one place of clone-max, on however many nodes it is active. */
-        active += !is_started(plan, place) && place->index != counted;
+        active += !is_started(plan, place) && place->index != counted &&
+                  !is_second_record(plan, place);
         counted = place->index;
     }
     for (uint32_t i = 0; i < plan->actions_count; i++) {
@@ -595,6 +665,7 @@ may_be_left(const struct look *look, const struct mu_plan_placement *place)
     const struct mu_plan_node *node = &look->plan->nodes_before[place->node];
 
     if ((!requires && config->resources[place->primitive].remote_node != MU_CONFIG_NONE) ||
+        is_live_connection(look->snapshot, place->resource) ||
         config->resources[place->primitive].agent_class == MU_AGENT_FENCE) {
         requires = "quorum";
     }
@@ -673,14 +744,8 @@ lines_make(struct look *look, const struct mu_snapshot *snapshot,
         texts[i] = action_text(look->arena, snapshot, &plan->actions[i]);
     }
     for (uint32_t i = 0; i < plan->actions_count; i++) {
-        *mu_vec_add(look->arena, &lines->items) = texts[i];
-        for (uint32_t k = 0; k < plan->actions[i].after_count; k++) {
-            if (mu_plan_is_sparing(&plan->actions[i], k)) {
-                continue; /* The plan is right without this edge too. */
-            }
-            *mu_vec_add(look->arena, &lines->items) =
-                mu_text_make(look->arena, "%s after %s", texts[i],
-                             texts[plan->actions[i].after[k]]);
+        if (plan->actions[i].kind != MU_ACTION_PSEUDO) {
+            *mu_vec_add(look->arena, &lines->items) = predecessors_text(look->arena, plan, texts, i);
         }
     }
     for (uint32_t i = 0; i < plan->after_count; i++) {

@@ -7,7 +7,8 @@
  * order        No action waits for itself.
  * twice        In no order that the plan allows is anything active, or promoted, more often than it
  *              may be, or started where it has not been stopped.
- * permuted     The same cluster written down in another order has the same plan.
+ * permuted     The same cluster written down in another order has the same actions and placement,
+ *              and its changes wait for each other alike. Pseudo actions and probes change nothing.
  * settled      A few plans later, nothing is left to be done.
  * interrupted  That is also so if a new plan follows every step, as after unrelated
  *              events. A plan knows the operations in flight, and does not repeat them.
