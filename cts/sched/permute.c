@@ -19,16 +19,16 @@ is_one_of(const struct mu_doc_element *element, const char *const *names)
     return false;
 }
 
-/* Tells whether pairs of one name are in it: the first of them counts. */
+/* Tells whether two children have the same 'key': their order decides which counts. */
 static bool
-has_pair_twice(const struct mu_doc_element *block)
+has_key_twice(const struct mu_doc_element *block, const char *key)
 {
     for (const struct mu_doc_element *one = mu_doc_first(block); one;
          one = mu_doc_next(one)) {
         for (const struct mu_doc_element *other = mu_doc_next(one); other;
              other = mu_doc_next(other)) {
-            const char *name = mu_doc_get(one, "name");
-            const char *other_name = mu_doc_get(other, "name");
+            const char *name = mu_doc_get(one, key);
+            const char *other_name = mu_doc_get(other, key);
 
             if (!name || !other_name || strcmp(name, other_name) == 0) {
                 return true;
@@ -43,14 +43,14 @@ static bool
 is_free(const struct mu_doc_element *element)
 {
     static const char *const free[] = {
-        "nodes", "constraints", "lrm_resources", "lrm_resource", "tickets",
-        "rule",  NULL};
+        "nodes", "constraints", "lrm_resources", "tickets", "rule", NULL};
     static const char *const blocks[] = {
         "instance_attributes",  "meta_attributes", "utilization",
         "cluster_property_set", "operations",      NULL};
 
     return is_one_of(element, free) ||
-           (is_one_of(element, blocks) && !has_pair_twice(element) &&
+           (mu_doc_is(element, "lrm_resource") && !has_key_twice(element, "call-id")) ||
+           (is_one_of(element, blocks) && !has_key_twice(element, "name") &&
             !mu_doc_first_named(element, "rule"));
 }
 

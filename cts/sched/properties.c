@@ -48,6 +48,7 @@ static bool is_same(const struct mu_plan_placement *place,
                     const struct mu_action *action);
 static bool is_started(const struct mu_plan *plan,
                        const struct mu_plan_placement *place);
+static bool is_promoted_again(const struct mu_plan *plan, const struct mu_plan_placement *place);
 static bool is_start(const struct mu_action *action);
 static bool is_begun(const struct look *look,
                      const struct mu_plan_placement *place,
@@ -124,15 +125,14 @@ time_advance(struct mu_arena *arena, const struct mu_snapshot *snapshot)
     return later;
 }
 
-/* Returns whether 'row' is another record of the same anonymous instance as 'previous', which no
- * plan stops. A simulation cannot tell which of the two a result belongs to. */
+/* Returns whether 'row' is another record of the same anonymous instance as 'previous'. A
+ * simulation cannot tell which of the two a result belongs to, so only the first plan sees both. */
 static bool
 is_same_anonymous(const struct mu_plan *state, const struct mu_status_resource *previous,
                   const struct mu_status_resource *row)
 {
-    return MU_ANY(place, state->after, state->after_count,
-                  place->instance && !place->is_managed &&
-                      mu_text_is_instance(previous->id, place->resource) &&
+    return MU_ANY(place, state->before, state->before_count,
+                  place->instance && mu_text_is_instance(previous->id, place->resource) &&
                       mu_text_is_instance(row->id, place->resource));
 }
 
@@ -142,7 +142,7 @@ history_adapt(struct mu_arena *arena, const struct mu_snapshot *file)
 {
     struct mu_snapshot *copy = mu_arena_copy(arena, file, sizeof(*copy));
     struct mu_status *status = mu_arena_copy(arena, file->status, sizeof(*status));
-    const struct mu_plan *state = mu_sched_plan(arena, file, MU_SCHED_BARE);
+    const struct mu_plan *state = mu_sched_plan(arena, file, MU_SCHED_STATE);
 
     copy->status = status;
     status->nodes =
@@ -211,6 +211,16 @@ settled_check(struct look *look, const struct mu_snapshot *now)
     return plans;
 }
 
+/* A new plan would repeat such a step, but in a daemon its end releases its successors. */
+static bool
+repeats_promotion(const struct look *look)
+{
+    const struct mu_plan *step = mu_inject_find_step(look->arena, look->plan);
+
+    return MU_ANY(place, step->before, step->before_count,
+                  place->role == MU_ROLE_PROMOTED && is_promoted_again(step, place));
+}
+
 static void
 steps_check(struct look *look, const struct mu_snapshot *now)
 {
@@ -233,7 +243,8 @@ steps_check(struct look *look, const struct mu_snapshot *now)
         if (look->found->length > 0) {
             return;
         }
-        now = next.after;
+        now = repeats_promotion(look) ? mu_inject_plan(look->arena, look->snapshot, look->plan)
+                                      : next.after;
     }
 }
 

@@ -46,8 +46,8 @@ void mu_properties_check_worst(struct mu_arena *arena,
  * order means nothing. It means something for resources, which are placed in
  * the order in which they are listed where two are equally important; members
  * of groups and sets; node states, in whose order the instances of anonymous
- * clones get their numbers; pairs of one name, of which the first counts; and
- * blocks with rules. Returns 0, or a negative errno and 'err'. */
+ * clones get their numbers; pairs of one name, of which the first counts;
+ * entries of one call; and blocks with rules. Returns 0, or a negative errno and 'err'. */
 MU_NODISCARD int mu_properties_permute(struct mu_span xml,
                                        struct mu_text_buffer *text,
                                        struct mu_errbuf *err);
