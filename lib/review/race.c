@@ -415,6 +415,15 @@ is_moved_away(const struct mu_plan_step *step, const struct mu_override *move,
                       one->node == target);
 }
 
+/* Changed parameters clear a failure, and a later plan then only reloads the resource. */
+static bool
+is_failure_cleared(const struct mu_plan *plan, const struct mu_plan_placement *place)
+{
+    return MU_ANY(one, plan->actions, plan->actions_count,
+                  one->task == MU_TASK_CLEAR_FAILCOUNT && one->node == place->node &&
+                      one->primitive == place->primitive);
+}
+
 bool
 mu_race_is_certain(const struct mu_race *race, const struct mu_plan_step *step,
                    const struct mu_action *action)
@@ -436,6 +445,8 @@ mu_race_is_certain(const struct mu_race *race, const struct mu_plan_step *step,
            MU_ANY(one, race->overrides.items, race->overrides.count,
                   is_moved_away(step, one, action)) ||
            MU_ANY(one, plan->before, plan->before_count,
-                  one->node == action->node && (has_failed_there(plan, one) || one->is_disabled) &&
+                  one->node == action->node &&
+                      ((has_failed_there(plan, one) && !is_failure_cleared(plan, one)) ||
+                       one->is_disabled) &&
                       mu_text_equal(one->resource, action->op.resource));
 }
