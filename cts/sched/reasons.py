@@ -57,6 +57,7 @@ REGRESSIONS = (
     177997, 199098,  # A member has no node, but its group has.
     170319, 186753, 192898, 197398, 400176,  # Whether preferences for a promotion count.
     146059, 146334,  # A restless resource is restrained.
+    197679,  # A migration continues without a probe of its target.
     400029, 400200,  # The members of a group are not colocated.
 )
 
@@ -117,11 +118,15 @@ class Case:
             yield from self.sentences(answer)
 
     def is_adjusted(self):
-        """The command "why" explains the cluster's plan, and "simulate" prints Pacemaker's. Two rules make their
+        """The command "why" explains the cluster's plan, and "simulate" prints Pacemaker's. Four rules make their
         scores differ; the reasons must then still add up to the scores of "why"."""
         report = subprocess.run([PROGRAM, "--file", self.path, "--format", "json", "check"],
                                 check=False, capture_output=True, timeout=60).stdout
-        return b"restarted endlessly" in report or '"prerequisite"' in json.dumps(self.answers)
+        is_frozen = self.root.get("have-quorum") in ("0", "false") and \
+            self.root.find(".//nvpair[@name='no-quorum-policy'][@value='freeze']") is not None
+        is_migrating = self.root.find(".//lrm_rsc_op[@operation='migrate_to'][@rc-code='0']") is not None
+        return (is_frozen or is_migrating or b"restarted endlessly" in report
+                or '"prerequisite"' in json.dumps(self.answers))
 
     def sums(self, answer):
         """Reasons against scores."""

@@ -21,12 +21,12 @@ static struct mu_state_node *b;
 static struct mu_state_node *remote;
 
 static void
-configure(const char *fencing)
+configure(const char *property, const char *value)
 {
     const char *xml = mu_text_make(
         &arena,
         "<configuration><crm_config><cluster_property_set id='o'>"
-        "<nvpair id='f' name='stonith-enabled' value='%s'/></cluster_property_set></crm_config>"
+        "<nvpair id='f' name='%s' value='%s'/></cluster_property_set></crm_config>"
         "<nodes><node id='1' uname='a'/><node id='2' uname='b'/></nodes><resources>"
         "<primitive id='remote' class='ocf' provider='pacemaker' type='remote'/>"
         "<primitive id='web' " DUMMY "/><primitive id='free' " DUMMY "><meta_attributes id='m'>"
@@ -36,7 +36,7 @@ configure(const char *fencing)
         "<primitive id='db' " DUMMY "/></clone></resources><constraints>"
         "<rsc_location id='ban' rsc='free' node='remote' score='-INFINITY'/>"
         "</constraints></configuration>",
-        fencing);
+        property, value);
 
     ck_assert_int_eq(
         mu_state_set_config(&state, (struct mu_span){(const void *)xml, strlen(xml)}, NULL), 0);
@@ -93,7 +93,7 @@ setup(void)
     state.members[state.members_count++] =
         (struct mu_state_member){.node_id = 1, .feature_level = MU_FEATURE_LEVEL};
     state.is_quorate = state.is_complete = true;
-    configure("true");
+    configure("stonith-enabled", "true");
     for (uint32_t i = 0; i < state.nodes_count; i++) {
         record(&state.nodes[i], "db", "stop");
         record(&state.nodes[i], "free", "stop");
@@ -161,6 +161,16 @@ START_TEST(no_quorum)
     expect(release(MU_TASK_START, "web"), "");
     state.is_quorate = false;
     expect(release(MU_TASK_START, "web"), "no quorum");
+}
+END_TEST
+
+START_TEST(frozen_migration)
+{
+    configure("no-quorum-policy", "freeze");
+    record(a, "web", "start");
+    expect(release(MU_TASK_MIGRATE_TO, "web"), "");
+    state.is_quorate = false;
+    expect(release(MU_TASK_MIGRATE_TO, "web"), "no quorum");
 }
 END_TEST
 
@@ -318,7 +328,7 @@ END_TEST
 
 START_TEST(late_start)
 {
-    configure("false");
+    configure("stonith-enabled", "false");
     expect(begin(), "");
     record(b, "web", "start");
     expect(begin(), "refused");
@@ -378,6 +388,7 @@ main(void)
     tcase_add_test(tcase, inactive_node);
     tcase_add_test(tcase, second_operation);
     tcase_add_test(tcase, no_quorum);
+    tcase_add_test(tcase, frozen_migration);
     tcase_add_test(tcase, failed_stop);
     tcase_add_test(tcase, active_elsewhere);
     tcase_add_test(tcase, starting_elsewhere);

@@ -114,6 +114,8 @@ enum {
     MU_FEATURE_WIDE_LIMITS = 10,
     /* Down voters are doubted while quorum rests on nodes without a daemon; see doubt.h. */
     MU_FEATURE_SILENT_QUORUM = 10,
+    /* No live migration begins in a partition that is frozen for lack of quorum. */
+    MU_FEATURE_FROZEN_MIGRATION = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

@@ -377,6 +377,11 @@ has_quorum_for(const struct mu_state *state,
     case MU_QUORUM_IGNORE:
         return true;
     case MU_QUORUM_FREEZE:
+        /* The other partition might have recorded the target as down, and would not fence it. */
+        if (action->task == MU_TASK_MIGRATE_TO &&
+            mu_state_level(state) >= MU_FEATURE_FROZEN_MIGRATION) {
+            return false;
+        }
         /* Recovery in place of what was here already. */
         node = mu_state_find_node(state, action->node_id);
         return node &&

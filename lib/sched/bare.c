@@ -71,6 +71,22 @@ actions_make(struct mu_sched *sched)
     }
 }
 
+/* The safety check lets nothing arrive on another node then, so a move would end with its stop. */
+static void
+frozen_partition_pin(struct mu_sched *sched)
+{
+    if (sched->is_quorate || sched->quorum_policy != MU_QUORUM_FREEZE ||
+        (sched->flags & MU_SCHED_BARE)) {
+        return;
+    }
+    for (size_t i = 0; i < sched->resources.count; i++) {
+        struct mu_sched_resource *resource = sched->resources.items[i];
+
+        resource->stickiness = MU_SCORE_INFINITY;
+        resource->may_not_migrate |= resource->migrate_target == MU_STATE_NONE;
+    }
+}
+
 struct mu_sched *
 mu_bare_read(struct mu_arena *arena, const struct mu_snapshot *snapshot,
              unsigned flags, const struct mu_sched_annotator *annotator)
@@ -111,6 +127,7 @@ mu_bare_read(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     mu_history_run(sched);
     mu_flight_read(sched);
     mu_mounted_keep_bases(sched);
+    frozen_partition_pin(sched);
     mu_result_note_before(sched);
     if (!(flags & MU_SCHED_STATE) || (flags & MU_SCHED_BANS)) {
         mu_location_make(sched);
