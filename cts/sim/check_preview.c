@@ -38,6 +38,7 @@ struct entry {
 };
 
 struct mu_check_preview {
+    uint64_t config_index; /* Of the previewed configuration, or 0. */
     struct mu_prng prng;
     uint32_t changes_count;
     const struct mu_sim_request *request; /* Null before the first change. */
@@ -131,6 +132,8 @@ mu_check_preview_step(struct mu_sim *sim, uint32_t node)
     self->has_race |= self->open_plan != 0 && self->open_plan != state->plan_number;
     self->open_plan =
         MU_ANY(one, state->actions, state->actions_count, is_open(one)) ? state->plan_number : 0;
+    /* A timer has started work between the preview and the commit. */
+    self->has_fault |= self->open_plan != 0 && state->config_index < self->config_index;
 }
 
 void
@@ -258,6 +261,9 @@ preview_request(struct mu_sim *sim, uint32_t node, const struct mu_request *requ
                         findings.items[findings.count - 1].diagnostic.message);
         }
         record_disruptions(sim, outcome);
+        if (request->type == MU_REQUEST_CONFIG) {
+            self->config_index = mu_core_get_state(sim->nodes[node].core)->config_index + 1;
+        }
         self->chain = outcome->chain;
     } else {
         self->chain =
