@@ -366,6 +366,14 @@ class TextTest(OnFile):
         self.assertIn("2", self.good("resource", "meta", "k", "show",
                                      "master-max"))
 
+    def test_every_pattern_obscures_in_every_form(self):
+        self.load(f"primitive a {DUMMY} meta one=hidden1 two=hidden2 three=shown {MONITOR}")
+        for form in ((), ("xml",), ("--full",)):
+            text = self.good("configure", "show", *form, "obscure:on*", "obscure:two")
+            self.assertEqual((text.count("******"), "hidden" in text, "shown" in text), (2, False, True), text)
+        self.good("configure", "filter", "sed s/shown/edited/", "a", "obscure:one")
+        self.assertIn("one=hidden1 two=hidden2 three=edited", self.good("configure", "show", "a"))
+
     def test_constraints_that_exclude_each_other_are_told(self):
         self.load(f"primitive a {DUMMY} {MONITOR}\nprimitive b {DUMMY} {MONITOR}\n"
                   "colocation near inf: a b\norder early Mandatory: a b\n")

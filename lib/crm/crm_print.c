@@ -87,6 +87,32 @@ item_cmp(const void *a, const void *b)
                                             : left->position > right->position;
 }
 
+/* Returns a copy of 'cib' without the values that the selection obscures, or null for none. No form
+ * of output can then show them. */
+static struct mu_doc *
+masked_copy_make(const struct mu_doc *cib, const struct mu_crm_selection *selection)
+{
+    struct mu_doc *copy = NULL;
+
+    for (size_t i = 0; i < selection->count; i++) {
+        const char *pattern = mu_select_get_obscured(selection->words[i]);
+
+        if (!pattern) {
+            continue;
+        }
+        copy = copy ? copy : mu_doc_copy(cib);
+        for (const struct mu_doc_element *one = mu_doc_root(copy); one;
+             one = mu_doc_walk(one, mu_doc_root(copy))) {
+            const char *name = mu_doc_is(one, "nvpair") ? mu_doc_get(one, "name") : NULL;
+
+            if (name && mu_doc_get(one, "value") && mu_print_glob(pattern, name)) {
+                mu_doc_set(mu_doc_edit(copy, one), "value", MU_PRINT_MASK);
+            }
+        }
+    }
+    return copy;
+}
+
 int
 mu_crm_print(const struct mu_doc *cib, const struct mu_crm_selection *selection,
              const struct mu_crm_print_options *options,
@@ -97,10 +123,11 @@ mu_crm_print(const struct mu_doc *cib, const struct mu_crm_selection *selection,
     struct mu_index referenced;
     struct mu_select select = {0};
     struct items items = {0};
+    struct mu_doc *masked = masked_copy_make(cib, selection);
     int r;
 
     mu_arena_init(&arena, SIZE_MAX);
-    r = mu_workspace_open(&workspace, &arena, cib, report);
+    r = mu_workspace_open(&workspace, &arena, masked ? masked : cib, report);
     if (r == 0) {
         r = mu_select_read(&select, &workspace, selection->words,
                            selection->count);
@@ -134,6 +161,7 @@ mu_crm_print(const struct mu_doc *cib, const struct mu_crm_selection *selection,
         }
     }
     mu_workspace_close(&workspace);
+    mu_doc_free(masked);
     mu_arena_done(&arena);
     return r;
 }

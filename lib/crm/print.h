@@ -17,6 +17,8 @@
 #include "base/text.h"
 #include "crm/workspace.h"
 
+#define MU_PRINT_MASK "******"
+
 /* The lines of one object while they are made. Shared by print*.c only. */
 struct mu_print {
     struct mu_arena *arena;

@@ -94,8 +94,9 @@ mu_print_nvpair(const struct mu_print *print, const struct mu_doc_element *pair,
         mu_text_buffer_add(line, " %s", name);
         return;
     }
-    if (print->obscured && mu_print_glob(print->obscured, name)) {
-        value = "******";
+    if (print->obscured &&
+        (mu_print_glob(print->obscured, name) || strcmp(value, MU_PRINT_MASK) == 0)) {
+        value = MU_PRINT_MASK;
         mu_text_buffer_add(line, " %s=%s", name, value);
         return;
     }

@@ -17,6 +17,12 @@ is_kind(const char *keyword)
            mu_kinds_by_tag(keyword) != MU_KIND_NONE;
 }
 
+const char *
+mu_select_get_obscured(const char *word)
+{
+    return strncmp(word, "obscure:", 8) == 0 ? word + 8 : NULL;
+}
+
 int
 mu_select_read(struct mu_select *select, struct mu_workspace *workspace,
                const char *const *words, size_t count)
@@ -39,8 +45,8 @@ mu_select_read(struct mu_select *select, struct mu_workspace *workspace,
             is_joined = false;
             continue;
         }
-        if (strncmp(word, "obscure:", 8) == 0) {
-            select->obscured = mu_arena_strdup(workspace->arena, word + 8);
+        if (mu_select_get_obscured(word)) {
+            select->obscured = mu_arena_strdup(workspace->arena, mu_select_get_obscured(word));
             continue;
         }
         if (strncmp(word, "type:", 5) == 0 && !is_kind(word + 5)) {

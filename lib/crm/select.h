@@ -22,6 +22,9 @@ struct mu_select {
     const char *obscured; /* Pattern of names to hide, or null. */
 };
 
+/* Returns the pattern of "obscure:PATTERN", or null for another word. */
+const char *mu_select_get_obscured(const char *word);
+
 /* Reads 'words'. -ENOENT, with an error reported, when an id names nothing. */
 MU_NODISCARD int mu_select_read(struct mu_select *select,
                                 struct mu_workspace *workspace,

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "crm/crm.h"
+#include "crm/select.h"
 #include "sys/spawn.h"
 #include "tools/common/agent/agents.h"
 #include "tools/common/cli/error.h"
@@ -47,11 +48,29 @@ take_words(struct mu_tool *tool, int argc, char **argv,
                                   &ret_editing->count);
 }
 
+static struct mu_crm_selection
+selection_make(struct mu_tool *tool, const struct editing *editing)
+{
+    const char **words = mu_arena_new(&tool->arena, const char *, editing->count + 1);
+    size_t count = 0;
+
+    for (size_t i = 0; i < editing->count; i++) {
+        if (mu_select_get_obscured(editing->names[i])) {
+            mu_tool_warn(tool, "ignoring \"%s\": the asterisks would replace the stored values",
+                         editing->names[i]);
+        } else {
+            words[count++] = editing->names[i];
+        }
+    }
+    return (struct mu_crm_selection){.words = count > 0 ? words : NULL, .count = count};
+}
+
 /* Writes what is to be changed into a new file of the name pattern 'path'. */
 static int
 write_objects(struct mu_tool *tool, struct editing *editing, char *path)
 {
     struct mu_text_buffer text;
+    struct mu_crm_selection selection;
     MU_CIB_EDIT_AUTO struct mu_cib_edit edit = {0};
     int code = mu_cib_edit_open(tool, false, &edit);
     int error;
@@ -61,12 +80,8 @@ write_objects(struct mu_tool *tool, struct editing *editing, char *path)
         return code;
     }
     mu_text_buffer_init(&text, &tool->arena);
-    code = mu_muster_configure_print(
-        tool, edit.doc, editing->is_xml,
-        &(struct mu_crm_selection){.words = editing->count > 0 ? editing->names
-                                                               : NULL,
-                                   .count = editing->count},
-        &text);
+    selection = selection_make(tool, editing);
+    code = mu_muster_configure_print(tool, edit.doc, editing->is_xml, &selection, &text);
     editing->base = mu_cib_edit_before(&edit);
     if (code) {
         return code;
