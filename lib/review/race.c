@@ -430,7 +430,7 @@ mu_race_is_certain(const struct mu_race *race, const struct mu_plan_step *step,
 {
     const struct mu_plan *plan = step->plan;
 
-    if (race->first && step >= race->first && is_shared_demote(step->expected, action)) {
+    if (is_shared_demote(step->expected, action)) {
         return false;
     }
     if (action->primitive == MU_PLAN_NONE || !race->is_undecided[action->primitive] ||
