@@ -161,6 +161,6 @@ KINDS = [
     Kind("mirror-repair", "the setup and each repair of a mirror, in QEMU guests", 1200, ["installation"],
          IN_LAB + "vm/mirror_repair.py", programs=[*VM, "drbdadm", "nft", "rsync"], needs_root=True),
     Kind("vm-guides", "the guides that need kernel modules, in QEMU guests", 1800, ["packages"],
-         "env MUSTER_PACKAGES={work}/packages {source}/cts/vm/guides.py",
+         "env GUIDE_VERBOSE=1 MUSTER_PACKAGES={work}/packages {source}/cts/vm/guides.py",
          programs=[*VM, "dh", "ipmi_sim", "fence_ipmilan"], needs_root=True),
 ]
