@@ -30,7 +30,7 @@ class Guides(guide.Runner):
     wait_s = WAIT_S
     # Polling and Python fence agents would take most of an emulated CPU.
     pause_s = 5
-    fencing = guide.FENCING.replace(" op monitor interval=60s", "")
+    fencing = guide.FENCING.replace(" op monitor interval=60s", " pcmk_status_timeout=300s")
     packages: list[str]
 
     @classmethod

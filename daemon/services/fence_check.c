@@ -6,9 +6,11 @@
 #include <string.h>
 
 #include "api/fence_lease.h"
+#include "base/array.h"
 #include "base/field.h"
 #include "base/panic.h"
 #include "base/text.h"
+#include "daemon/exec/agent_fence.h"
 #include "daemon/services/watchdog_test.h"
 #include "model/device.h"
 #include "model/lease.h"
@@ -18,8 +20,7 @@
 #include "sys/agent_lease.h"
 
 enum {
-    /* For a device; the asker waits a little longer. */
-    CHECK_MS_MAX = 20000,
+    CHECK_MS = 20000, /* For a device without timeouts of its own. */
     QUERY_MS_MAX = 3600000,
 };
 static const size_t arena_size_max = (size_t)1 << 30;
@@ -161,6 +162,21 @@ on_device_result(void *user, const struct mu_exec_result *result)
     reply_if_complete(check);
 }
 
+/* A slow device also gets the time that the user has allowed for each of its queries. */
+static int64_t
+check_timeout_ms(const struct mu_exec_request *request)
+{
+    static const char *const queries[] = {"list", "status", "monitor"};
+    int64_t total_ms = CHECK_MS;
+
+    for (size_t i = 0; i < MU_COUNT(queries); i++) {
+        const int64_t own_ms = mu_agent_fence_timeout_ms(request, queries[i]);
+
+        total_ms += own_ms > 0 ? own_ms : 0;
+    }
+    return total_ms;
+}
+
 static void
 device_query(struct check *check, const struct check_input *check_input,
              const struct mu_state_node *target, const struct mu_fence_way *way)
@@ -173,6 +189,7 @@ device_query(struct check *check, const struct check_input *check_input,
         .node = mu_state_node_status(state, check_input->node_id, check_input->arena),
         .now_ms = state->wall_ms};
     struct device_request *question;
+    struct mu_exec_request request;
     struct mu_params params;
     json_t *row = json_pack("{s:s, s:s, s:i, s:s}", "node", target->name, "device", device->id,
                             "level", (int)way->level, "state", "nobody");
@@ -188,17 +205,16 @@ device_query(struct check *check, const struct check_input *check_input,
     *question = (struct device_request){.next = check->questions, .check = check, .way = row};
     check->questions = question;
     check->waiting++;
-    mu_exec_ask(check->checks->exec,
-                &(struct mu_exec_request){.agent_class = MU_AGENT_FENCE,
-                                          .type = device->type,
-                                          .op.resource = device->id,
-                                          .op.name = "check",
-                                          .timeout_ms = CHECK_MS_MAX,
-                                          .params = params.params,
-                                          .params_count = params.params_count,
-                                          .target = target->name,
-                                          .target_port = way->port},
-                on_device_result, question);
+    request = (struct mu_exec_request){.agent_class = MU_AGENT_FENCE,
+                                       .type = device->type,
+                                       .op.resource = device->id,
+                                       .op.name = "check",
+                                       .params = params.params,
+                                       .params_count = params.params_count,
+                                       .target = target->name,
+                                       .target_port = way->port};
+    request.timeout_ms = check_timeout_ms(&request);
+    mu_exec_ask(check->checks->exec, &request, on_device_result, question);
 }
 
 static void
