@@ -115,7 +115,8 @@ mu_check_repeats_plan(struct mu_sim *sim, uint32_t node, const struct mu_state *
         plans->news = sim->checks.news_count;
         plans->since = state->plan_number;
     }
-    if (state->plan_number - plans->since > PLANS_MAX) {
+    /* After a refresh, each probe that finds a service on a remote node causes a plan. */
+    if (state->plan_number - plans->since > (uint64_t)PLANS_MAX + sim->remotes.services_count) {
         mu_sim_fail(sim, "L1: n%" PRIu32 " has seen %" PRIu64 " plans since anything happened",
                     node, state->plan_number - plans->since);
     }
