@@ -15,6 +15,11 @@ PROGRAM = "/usr/sbin/alert_test"
 AGENT = """#!/bin/sh
 echo "$CRM_alert_kind $CRM_alert_desc" >>/var/log/alerts
 """
+SLOW_DEVICE = """#!/bin/sh
+input=$(cat)
+case $input in *action=status*) sleep 21 ;; esac
+echo "$input" | exec fence_lab "$@"
+"""
 STATE = "/var/lib/muster"
 
 
@@ -83,6 +88,16 @@ alert log {PROGRAM}
         self.expect_problem("node2 cannot currently be fenced")
         self.map_node2("node2")
         self.expect(1, "tolerates 1 node failure")
+
+    def test_a_fence_check_obeys_the_timeout_of_a_slow_device(self):
+        for node in self.lab.nodes:
+            self.lab.write(node, "/usr/sbin/fence_slow", SLOW_DEVICE)
+            self.lab.run(node, "chmod", "755", "/usr/sbin/fence_slow")
+        self.good("configure", "load", "update", "-", text=(
+            "property fencing-check-interval=0\n"
+            "primitive slow stonith:fence_slow params pcmk_host_list=node2 pcmk_status_timeout=50s\n"))
+        self.settle()
+        self.assertIn("slow", self.good("fence", "check", "node2"))
 
     def test_a_full_disk_on_the_other_node(self):
         self.lab.shell("node2", f"mount -t tmpfs -o size=4k full {STATE}")
