@@ -31,8 +31,9 @@ mu_self_fencing_text_armed_count(const json_t *status, struct mu_arena *arena)
     }
     return mu_text_make(
         arena, "%lld of %lld armed%s%s", armed, online,
-        fenceable < armed ? mu_text_make(arena, " but %lld cannot be fenced now", armed - fenceable)
-                          : "",
+        fenceable < armed
+            ? mu_text_make(arena, " but %lld cannot be fenced by lease", armed - fenceable)
+            : "",
         unknown > 0 ? mu_text_make(arena, ", %lld unknown", unknown) : "");
 }
 
