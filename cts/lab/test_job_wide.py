@@ -94,6 +94,14 @@ class WideJobs(WideTest):
         self.assertRegex(self.output(job), '^200000\n200000\n3\n.*"remote2" does not belong to job')
         self.assert_nothing_is_left()
 
+    def test_a_launcher_that_outlives_the_command_reports_no_error(self):
+        job = self.submit("--nodes", "2", "--exclude", "remote2,remote3", "--", "sh", "-c", """
+            trap '' TERM
+            ($MUSTER_JOB_RSH -n ${MUSTER_JOB_NODES#*,} 'echo started; exec sleep 600' &) | head -n 1""")
+        self.good("job", "wait", "--timeout", "60", job)
+        self.assertEqual(self.output(job), "started\n")
+        self.assert_nothing_is_left()
+
     def test_open_mpi_reads_no_profile_in_the_directory_of_the_job(self):
         for node in self.everywhere:
             self.lab.shell(node, "mkdir /run/other; echo 'echo intruder' >/run/other/.profile")

@@ -56,9 +56,22 @@ address_find(struct mu_task *task, const char *node)
     return NULL;
 }
 
+/* The host file is a descriptor of the task, so it is gone before the task's connections end. */
+static bool
+has_task_ended(void)
+{
+    const char *path = mu_task_get_text(MU_TASK_HOST_FILE_VARIABLE);
+
+    return *path && access(path, F_OK) < 0;
+}
+
+/* A command such as mpirun need not wait for its launchers. The job's end is then no error. */
 static int
 connection_loss_report(const struct session *session)
 {
+    if (has_task_ended()) {
+        return EXIT_ERROR;
+    }
     return fail("the connection to node \"%s\" has ended", session->node);
 }
 

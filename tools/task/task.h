@@ -10,6 +10,8 @@
 #include "job/job.h"
 #include "tools/task/channel.h"
 
+#define MU_TASK_HOST_FILE_VARIABLE "MUSTER_JOB_HOSTFILE"
+
 struct mu_task {
     struct mu_arena arena;
     struct mu_tls_key key;

@@ -177,7 +177,7 @@ environment_prepare(struct mu_task *task, const char *const *nodes)
     for (size_t i = 0; i < MU_COUNT(settings); i++) {
         (void)setenv(settings[i].name, settings[i].value, 0);
     }
-    error = host_file_create(task, &names, "MUSTER_JOB_HOSTFILE", "HYDRA_HOST_FILE");
+    error = host_file_create(task, &names, MU_TASK_HOST_FILE_VARIABLE, "HYDRA_HOST_FILE");
     return error ? error
                  : host_file_create(task, &slots, "OMPI_MCA_orte_default_hostfile",
                                     "PRTE_MCA_prte_default_hostfile");
