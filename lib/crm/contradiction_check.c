@@ -6,6 +6,7 @@
 #include "base/index.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "base/union_find.h"
 
 static bool
 is_mandatory_colocation(const struct mu_config_colocation *one)
@@ -52,17 +53,6 @@ colocations_check(const struct mu_config *config, struct mu_report *report)
     return has_conflict;
 }
 
-/* 'links' leads from each resource to the representative of all that must share its node. */
-static uint32_t
-representative_find(uint32_t *links, uint32_t resource)
-{
-    while (links[resource] != resource) {
-        links[resource] = links[links[resource]];
-        resource = links[resource];
-    }
-    return resource;
-}
-
 static bool
 is_single(const struct mu_config *config, uint32_t resource)
 {
@@ -76,27 +66,21 @@ is_single(const struct mu_config *config, uint32_t resource)
 static void
 chains_check(const struct mu_config *config, struct mu_report *report)
 {
-    uint32_t *links = mu_arena_new(report->arena, uint32_t, config->resources_count + 1);
+    uint32_t *links = mu_union_find_new(report->arena, config->resources_count);
 
-    for (uint32_t i = 0; i < config->resources_count; i++) {
-        links[i] = i;
-    }
     for (uint32_t i = 0; i < config->colocations_count; i++) {
         const struct mu_config_colocation *one = &config->colocations[i];
 
         if (is_mandatory_colocation(one) && one->score > 0 && is_single(config, one->dependent) &&
             is_single(config, one->primary)) {
-            const uint32_t dependent = representative_find(links, one->dependent);
-
-            links[dependent] = representative_find(links, one->primary);
+            mu_union_find_join(links, one->dependent, one->primary);
         }
     }
     for (uint32_t i = 0; i < config->colocations_count; i++) {
         const struct mu_config_colocation *one = &config->colocations[i];
 
         if (is_mandatory_colocation(one) && one->score < 0 && one->dependent != one->primary &&
-            representative_find(links, one->dependent) ==
-                representative_find(links, one->primary)) {
+            mu_union_find_get(links, one->dependent) == mu_union_find_get(links, one->primary)) {
             mu_report_warning(
                 report, NULL, one->id,
                 "constraint \"%.80s\" cannot be obeyed: it keeps \"%.80s\" and \"%.80s\" apart, but a chain of other colocations keeps them on the same node; remove one of these constraints",

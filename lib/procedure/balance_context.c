@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "base/time.h"
+#include "base/union_find.h"
 #include "model/failcount.h"
 #include "model/override.h"
 #include "model/params.h"
@@ -38,15 +39,6 @@ mu_balance_format_duration(struct mu_arena *arena, int64_t span_ms)
 
 /* ---- What runs together ----------------------------------------------------------------- */
 
-static uint32_t
-union_find_root(const uint32_t *parents, uint32_t index)
-{
-    while (parents[index] != index) {
-        index = parents[index];
-    }
-    return index;
-}
-
 /* Only resources on one node are joined: a colocation can also be by a node attribute. */
 static void
 colocated_resources_join(struct mu_balance_context *cluster, uint32_t dependent, uint32_t primary,
@@ -58,10 +50,11 @@ colocated_resources_join(struct mu_balance_context *cluster, uint32_t dependent,
         cluster->node[dependent] != cluster->node[primary]) {
         return;
     }
-    cluster->kin[union_find_root(cluster->kin, dependent)] = union_find_root(cluster->kin, primary);
+    cluster->kin[mu_union_find_get(cluster->kin, dependent)] =
+        mu_union_find_get(cluster->kin, primary);
     if (score >= MU_SCORE_INFINITY) {
-        cluster->lead[union_find_root(cluster->lead, dependent)] =
-            union_find_root(cluster->lead, primary);
+        cluster->lead[mu_union_find_get(cluster->lead, dependent)] =
+            mu_union_find_get(cluster->lead, primary);
     }
 }
 
@@ -135,8 +128,8 @@ mu_balance_context_set(struct mu_balance_context *cluster, const struct mu_snaps
         colocation_sets_join(cluster, one);
     }
     for (uint32_t i = 0; i < count; i++) {
-        cluster->lead[i] = union_find_root(cluster->lead, i);
-        cluster->kin[i] = union_find_root(cluster->kin, i);
+        cluster->lead[i] = mu_union_find_get(cluster->lead, i);
+        cluster->kin[i] = mu_union_find_get(cluster->kin, i);
     }
 }
 

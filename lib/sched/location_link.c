@@ -2,6 +2,7 @@
 #include "sched/location_link.h"
 
 #include "base/text.h"
+#include "base/union_find.h"
 #include "model/address_link.h"
 #include "sched/explain.h"
 #include "sched/location.h"
@@ -70,24 +71,6 @@ mu_location_link_new(struct mu_arena *arena, const struct mu_snapshot *snapshot)
 
 /* ---- Services ------------------------------------------------------------ */
 
-static uint32_t
-root_find(uint32_t *parents, uint32_t index)
-{
-    while (parents[index] != index) {
-        parents[index] = parents[parents[index]];
-        index = parents[index];
-    }
-    return index;
-}
-
-static void
-sets_join(uint32_t *parents, const struct mu_sched_resource *a, const struct mu_sched_resource *b)
-{
-    const uint32_t root = root_find(parents, a->index);
-
-    parents[root_find(parents, b->index)] = root;
-}
-
 /* Addresses that need any instance of the same clone are independent of each other. */
 static bool
 is_binding(const struct mu_colocation *colocation, const struct mu_sched_resource *primary)
@@ -102,17 +85,14 @@ is_binding(const struct mu_colocation *colocation, const struct mu_sched_resourc
 static uint32_t *
 sets_make(const struct mu_sched *sched)
 {
-    uint32_t *parents = mu_arena_new(sched->arena, uint32_t, sched->resources.count);
+    uint32_t *parents = mu_union_find_new(sched->arena, (uint32_t)sched->resources.count);
 
-    for (uint32_t i = 0; i < sched->resources.count; i++) {
-        parents[i] = i;
-    }
     for (size_t i = 0; i < sched->resources.count; i++) {
         const struct mu_sched_resource *one = sched->resources.items[i];
 
         if (one->parent &&
             (one->parent->kind != MU_RESOURCE_GROUP || one->parent->children[0] == one)) {
-            sets_join(parents, one->parent, one);
+            mu_union_find_join(parents, one->index, one->parent->index);
         }
     }
     for (size_t i = 0; i < sched->colocations.count; i++) {
@@ -121,7 +101,7 @@ sets_make(const struct mu_sched *sched)
             one->primary->contents ? one->primary->contents : one->primary;
 
         if (is_binding(one, primary)) {
-            sets_join(parents, primary, one->dependent);
+            mu_union_find_join(parents, one->dependent->index, primary->index);
         }
     }
     return parents;
@@ -250,7 +230,7 @@ services_collect(const struct mu_sched *sched, struct mu_link_limits *limits)
     uint32_t *parents = sets_make(sched);
 
     for (uint32_t i = 0; i < sched->resources.count; i++) {
-        struct service *service = &by_root[root_find(parents, i)];
+        struct service *service = &by_root[mu_union_find_get(parents, i)];
 
         *mu_vec_add(sched->arena, &service->members) = i;
     }
@@ -258,8 +238,8 @@ services_collect(const struct mu_sched *sched, struct mu_link_limits *limits)
         const struct mu_colocation *one = sched->colocations.items[i];
 
         if (one->score <= -MU_SCORE_INFINITY && one->has_influence) {
-            rivals_add(sched, &by_root[root_find(parents, one->primary->index)],
-                       &by_root[root_find(parents, one->dependent->index)]);
+            rivals_add(sched, &by_root[mu_union_find_get(parents, one->primary->index)],
+                       &by_root[mu_union_find_get(parents, one->dependent->index)]);
         }
     }
     for (size_t i = 0; i < sched->resources.count; i++) {

@@ -2,22 +2,13 @@
 #include "sched/ties.h"
 
 #include "base/array.h"
-
-static uint32_t
-component_find(uint32_t *ties, uint32_t resource)
-{
-    while (ties[resource] != resource) {
-        ties[resource] = ties[ties[resource]];
-        resource = ties[resource];
-    }
-    return resource;
-}
+#include "base/union_find.h"
 
 static void
 components_join(uint32_t *ties, uint32_t a, uint32_t b)
 {
     if (a != MU_CONFIG_NONE && b != MU_CONFIG_NONE) {
-        ties[component_find(ties, a)] = component_find(ties, b);
+        mu_union_find_join(ties, a, b);
     }
 }
 
@@ -37,11 +28,8 @@ sets_join(uint32_t *ties, const struct mu_config_set *sets, uint32_t sets_count)
 uint32_t *
 mu_ties_find(struct mu_arena *arena, const struct mu_config *config)
 {
-    uint32_t *ties = mu_arena_new(arena, uint32_t, config->resources_count + 1);
+    uint32_t *ties = mu_union_find_new(arena, config->resources_count);
 
-    for (uint32_t i = 0; i < config->resources_count; i++) {
-        ties[i] = i;
-    }
     for (uint32_t i = 0; i < config->resources_count; i++) {
         components_join(ties, i, config->resources[i].parent);
     }
@@ -54,7 +42,7 @@ mu_ties_find(struct mu_arena *arena, const struct mu_config *config)
         sets_join(ties, config->orders[i].sets, config->orders[i].sets_count);
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        ties[i] = component_find(ties, i);
+        ties[i] = mu_union_find_get(ties, i);
     }
     return ties;
 }
