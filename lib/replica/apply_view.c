@@ -80,8 +80,8 @@ nodelist_merge(struct mu_apply *apply, const struct mu_body_view *view)
     }
 }
 
-static bool
-view_has(const struct mu_body_view *view, uint32_t node_id)
+bool
+mu_apply_is_in_view(const struct mu_body_view *view, uint32_t node_id)
 {
     return MU_ANY(member, view->members, view->members_count, member->node_id == node_id);
 }
@@ -364,7 +364,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
 
-        if (mu_state_is_voter(node) && !view_has(view, node->id)) {
+        if (mu_state_is_voter(node) && !mu_apply_is_in_view(view, node->id)) {
             node_leave(apply, node, ring_has(view, node->id));
         }
     }

@@ -12,12 +12,6 @@ mu_doubt_is_recorded_down(const struct mu_state_node *node)
     return node->state == MU_NODE_STATE_DOWN || node->is_doubted;
 }
 
-static bool
-is_in_view(const struct mu_body_view *view, uint32_t id)
-{
-    return MU_ANY(member, view->members, view->members_count, member->node_id == id);
-}
-
 /* The node counts as at a cold start: nothing is known of it, not even its boot ID. */
 static void
 doubt_confirm(struct mu_apply *apply, struct mu_state_node *node)
@@ -48,7 +42,7 @@ is_quorum_silent(const struct mu_state *state, const struct mu_body_view *view)
            view->members_count < mu_state_majority(state) &&
            MU_ANY(node, state->nodes, state->nodes_count,
                   mu_state_is_voter(node) && !mu_doubt_is_recorded_down(node) &&
-                      !is_in_view(view, node->id));
+                      !mu_apply_is_in_view(view, node->id));
 }
 
 void
@@ -74,12 +68,13 @@ mu_doubt_on_view(struct mu_apply *apply, const struct mu_body_view *view, bool w
         const bool is_requested = fence && fence->client; /* A user's fencing is not cancelled. */
 
         node->is_doubted &= node->state != MU_NODE_STATE_DOWN;
-        if (node->is_doubted && (!is_supported || is_requested || is_in_view(view, node->id))) {
+        if (node->is_doubted &&
+            (!is_supported || is_requested || mu_apply_is_in_view(view, node->id))) {
             doubt_confirm(apply, node);
         } else if (node->is_doubted && view->members_count >= mu_state_majority(state)) {
             doubt_withdraw(apply, node);
         } else if (is_silent && mu_state_is_voter(node) && node->state == MU_NODE_STATE_DOWN &&
-                   !node->is_newly_down && !is_in_view(view, node->id)) {
+                   !node->is_newly_down && !mu_apply_is_in_view(view, node->id)) {
             mu_apply_node_state(apply, node, MU_NODE_STATE_UNKNOWN, CAUSE);
             node->is_doubted = true;
             state->quorate_since_ms = state->time_ms; /* The other daemons get time to return. */
