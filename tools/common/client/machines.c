@@ -150,7 +150,8 @@ query_wait_ms(const struct mu_tool *tool, const struct mu_node_query *query)
     if (!query) {
         return ANSWERS_MS;
     }
-    if (query->type == MU_NODE_QUERY_FENCE_DEVICE) {
+    if (query->type == MU_NODE_QUERY_FENCE_DEVICE ||
+        (query->type == MU_NODE_QUERY_FENCING && tool->timeout_ms > DEVICES_MS)) {
         return tool->timeout_ms;
     }
     return query->type == MU_NODE_QUERY_COROSYNC || query->type == MU_NODE_QUERY_REMOTE_KEY
