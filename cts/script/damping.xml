@@ -1,5 +1,8 @@
 <configuration>
-  <crm_config/>
+  <crm_config>
+    <cluster_property_set id="options">
+    </cluster_property_set>
+  </crm_config>
   <nodes/>
   <resources>
     <primitive id="fence" class="stonith" type="fence_muster_lab"/>

@@ -30,7 +30,7 @@
  *                          a client of the node asks for a fencing
  *   unguard NODE SECONDS   kill -9 of its guard, which is away for so long
  *   leases                 shows what each node reports about its lease
- *   warnings               shows the split brains and unknown remote nodes that are reported
+ *   warnings               shows the reported split brains, postponements and unknown remote nodes
  *   fencings               shows the fencing history
  *   reconnect NODE         its daemon loses Corosync, and has it back at once
  *   damage NODE            its disk cannot be read any more
@@ -92,6 +92,7 @@
 #include "replica/removed.h"
 #include "replica/safety.h"
 #include "replica/state.h"
+#include "sched/damper.h"
 
 enum { WORDS_MAX = 16, SCRIPT_SIZE_MAX = 1 << 20, SETTLE_S = 120 };
 
@@ -436,11 +437,15 @@ show_warnings(const struct script *script)
         const struct mu_state_node *node = mu_state_find_node(state, state->members[i].node_id);
         const struct mu_core *core = script->sim->nodes[node->id].core;
         const struct mu_core_splits *splits = core ? mu_core_get_splits(core) : NULL;
+        const char *postponed = mu_state_get_attribute(node, MU_DAMPER_ATTRIBUTE);
         const char *strays = mu_state_get_attribute(node, MU_REMOVED_STRAYS_ATTRIBUTE);
 
         for (uint32_t k = 0; splits && k < splits->count; k++) {
             fprintf(script->out, "  %s: split brain with n%" PRIu32 "%s\n", node->name,
                     splits->items[k].node_id, splits->items[k].needs_review ? ", degraded" : "");
+        }
+        if (postponed) {
+            fprintf(script->out, "  %s: %s is postponed\n", node->name, postponed);
         }
         if (strays) {
             fprintf(script->out, "  %s: unknown remote nodes: %s\n", node->name, strays);

@@ -18,6 +18,7 @@ OWNERS: dict[str, set[str]] = {
     "arming": {"arming"},
     "coordination": {"coordination"},
     "crash_loop": {"crash_loop"},
+    "damping": {"damping"},
     "execution": {"execution", "agents", "param_cache", "fenced", "recurring", "links", "overtime",
                   "health",
                   "link_report"},

@@ -13,7 +13,6 @@
 #include "replica/omission.h"
 #include "replica/remotes.h"
 #include "replica/runner.h"
-#include "sched/damper.h"
 #include "sched/sched.h"
 
 static const int64_t TICK_MS = 1000;
@@ -369,10 +368,8 @@ is_plan_due(const struct mu_core *core)
 static const struct mu_plan *
 plan_compute(struct mu_core *core, const struct mu_snapshot *snapshot)
 {
-    struct mu_arena *arena = &core->coordination.plan_arena;
     const struct mu_plan *plan =
-        mu_damper_apply(core->coordination.damper, arena, snapshot, core->state.config_index,
-                        mu_sched_plan(arena, snapshot, 0));
+        mu_damping_make_plan(core, &core->coordination.plan_arena, snapshot);
     const struct mu_digest oscillation =
         plan->oscillation ? mu_digest_of(plan->oscillation, strlen(plan->oscillation))
                           : (struct mu_digest){0};
@@ -585,6 +582,7 @@ plan_make(struct mu_core *core)
         DECIDE_LOST_MS + (int64_t)(body.size >> 20) * DECIDE_MS_PER_MIB;
     core->coordination.decide_sequence =
         mu_outbox_send(core, MU_MSG_DECIDE, MU_LANE_DECIDE, body);
+    mu_damping_publish(core);
     mu_arena_reset(&core->coordination.plan_arena);
 }
 

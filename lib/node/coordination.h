@@ -14,12 +14,9 @@
 #include "node/core.h"
 #include "replica/body.h"
 
-struct mu_damper;
-
 /* Plans and cluster time. */
 struct mu_core_coordination {
     struct mu_arena plan_arena;
-    struct mu_damper *damper;
     struct mu_digest oscillation; /* Of the warning that was logged last. */
     uint64_t decide_sequence;  /* Of a DECIDE under way, or 0. */
     struct mu_instant decide_sent;

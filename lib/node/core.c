@@ -12,7 +12,6 @@
 #include "replica/fence.h"
 #include "replica/remotes.h"
 #include "replica/runner.h"
-#include "sched/damper.h"
 #include "sched/suspension.h"
 
 static const size_t ARENA_SIZE_MAX = (size_t)1 << 30;
@@ -57,7 +56,7 @@ mu_core_new(void)
     core->shutdown_deadline = MU_INSTANT_NEVER;
     core->expiry.request = UINT64_MAX - 1;
     core->outbox.own_request = UINT64_MAX / 4 * 3; /* Apart from those and from clients'. */
-    core->coordination.damper = mu_damper_new(&core->own);
+    core->damping.damper = mu_damper_new(&core->own);
     mu_coordination_reset(core);
     mu_arming_init(core);
     return core;

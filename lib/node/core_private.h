@@ -14,6 +14,7 @@
 #include "node/coordination.h"
 #include "node/core.h"
 #include "node/crash_loop.h"
+#include "node/damping.h"
 #include "node/execution.h"
 #include "node/fallback.h"
 #include "node/force.h"
@@ -86,6 +87,7 @@ struct mu_core {
     struct mu_core_outside_checks outside_checks;
     struct mu_core_links links;
     struct mu_core_coordination coordination;
+    struct mu_core_damping damping;
     struct mu_core_crash_loop crash_loop;
     struct mu_core_jobs jobs;
     struct mu_core_rename rename;

@@ -36,6 +36,7 @@ struct mu_damper {
     MU_VEC(struct record) records;
     struct mu_map by_work;  /* 1 + the index of a record. */
     struct mu_map services; /* 1 for each that has a record. */
+    const char *postponed;
 };
 
 /* One call of mu_damper_apply(). */
@@ -186,12 +187,7 @@ postponed_plan_make(const struct round *round)
     if (round->due_ms < plan->next_change_ms) {
         plan->next_change_ms = round->due_ms;
     }
-    plan->oscillation = mu_text_make(
-        round->arena,
-        "resource \"%s\" was restarted repeatedly without reaching its placement, because events "
-        "interrupt each plan; the next attempt is postponed; check its constraints and "
-        "utilization, or pause whatever keeps changing node attributes",
-        round->id);
+    plan->oscillation = mu_damper_describe(round->arena, round->id);
     return plan;
 }
 
@@ -203,6 +199,7 @@ mu_damper_apply(struct mu_damper *damper, struct mu_arena *arena,
         .damper = damper, .arena = arena, .snapshot = snapshot, .revision = revision};
     const uint64_t permissions = mu_attempt_digest_permissions(snapshot);
 
+    damper->postponed = NULL;
     if (damper->permissions != permissions) {
         damper->permissions = permissions;
         records_clear(damper);
@@ -223,5 +220,28 @@ mu_damper_apply(struct mu_damper *damper, struct mu_arena *arena,
     if (!round.is_busy || damper->records.count > RECORDS_MAX) {
         records_keep_waiting(damper, arena);
     }
+    damper->postponed = round.id;
     return plan;
+}
+
+bool
+mu_damper_has_repetitions(const struct mu_damper *damper)
+{
+    return MU_ANY(one, damper->records.items, damper->records.count,
+                  one->repeats + 1 >= REPEATS_FREE);
+}
+
+const char *
+mu_damper_get_postponed(const struct mu_damper *damper)
+{
+    return damper->postponed;
+}
+
+const char *
+mu_damper_describe(struct mu_arena *arena, const char *resource)
+{
+    return mu_text_make(
+        arena,
+        "the move or restart of resource \"%s\" is postponed, because other events have interrupted it repeatedly",
+        resource);
 }

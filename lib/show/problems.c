@@ -23,6 +23,7 @@
 #include "replica/removed.h"
 #include "replica/safety.h"
 #include "replica/unproven.h"
+#include "sched/damper.h"
 #include "show/check_problems.h"
 #include "show/degraded.h"
 #include "show/diagnostic.h"
@@ -962,6 +963,24 @@ add_warnings(struct report *report)
     }
 }
 
+static void
+add_postponed(struct report *report)
+{
+    const struct mu_state_node *node =
+        mu_state_find_node(report->sight->state, report->sight->coordinator);
+    const char *resource = node ? mu_state_get_attribute(node, MU_DAMPER_ATTRIBUTE) : NULL;
+
+    if (resource) {
+        add(report, &(struct mu_diagnostic){
+                        .severity = MU_SEVERITY_WARNING,
+                        .object = mu_arena_strdup(report->arena, resource),
+                        .message = mu_damper_describe(report->arena, resource),
+                        .detail = "the cluster tries again later, or when a resource or constraint "
+                                  "changes; check the constraints and utilization, or pause "
+                                  "whatever keeps changing node attributes"});
+    }
+}
+
 /* Nothing is wrong yet: a notice. Where only one node is there, everybody knows
  * what its loss means. Beside an error, the notice would only repeat that error. */
 static void
@@ -1078,6 +1097,7 @@ problems_collect(struct report *report)
         add_all(report, mu_show_replication_problems(sight->snapshot, sight->plan, report->arena));
         add_lost_tickets(report);
         add_held(report);
+        add_postponed(report);
         add_all(report, mu_check_problems_list(sight->state, report->arena));
         mu_diagnostic_set_default_code(&report->problems, MU_CODE_RESOURCE);
         add_all(report, mu_degraded_list_monitors(sight->state, report->arena));
