@@ -2,13 +2,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Fails for an option that is accepted and that nothing obeys.
 
-For each row of lib/model/option.def there is a scenario (cts/sched), a story
-(cts/script), a call of a fence agent or a decision about load or jobs that sets the option,
-and that comes out differently when the same value stands under a name that means nothing. Where
-the table says that there is nothing that could obey, none does. What is only told
-about an option is no obedience.
+Each row of lib/model/option.def needs a test that sets the option, and whose result changes when
+the option is renamed: a scenario (cts/sched), a script (cts/script), or a case in CALLS or
+DECISIONS. If the row declares that the option has no effect, no test may depend on it. A message
+that only mentions the option is no effect.
 
-usage: obeyed.py [NAME...], in the build folder
+usage: obeyed.py [NAME...], in the build directory
 """
 
 import glob
@@ -22,7 +21,7 @@ import typing
 sys.dont_write_bytecode = True
 import table
 
-SOURCE = os.environ.get("srcdir", ".")
+SOURCE = os.environ.get("srcdir", os.path.join(os.path.dirname(__file__), "../.."))
 SCENARIO = "cts/sched/run_sched"
 STORY = "cts/script/run_script"
 CALL = "cts/options/fence_call"
@@ -173,6 +172,8 @@ class Evidence:
 
 def main() -> int:
     status = 0
+    for name in set(sys.argv[1:]) - {option.name for option in table.read(SOURCE)}:
+        sys.exit(f'unknown option "{name}"; see lib/model/option.def')
     with tempfile.TemporaryDirectory() as folder:
         evidence = Evidence(folder)
         for option in table.read(SOURCE):
@@ -184,7 +185,8 @@ def main() -> int:
             if option.obeyer and ("/" in option.obeyer) != bool(found):
                 status = 1
                 print(f"{option.scope} {option.name}: {where} depends on it, "
-                      f"and option.def says {option.obeyer}")
+                      f"and option.def says {option.obeyer}; correct that row"
+                      + ("" if found else ", or add a scenario or script whose result depends on the option"))
             elif found:
                 print(f"{option.name}: {where}")
     return status
