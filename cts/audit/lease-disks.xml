@@ -46,10 +46,10 @@ Resources go down if
 
 The cluster is degraded if
   SBD disk /dev/sdb fails
-    n1, n2: the node can no longer be fenced by lease
+    n1, n2: self-fencing of the node becomes unavailable
       if the node fails, its resources are not recovered
   SBD disk /dev/sdc fails
-    n1, n2: the node can no longer be fenced by lease
+    n1, n2: self-fencing of the node becomes unavailable
       if the node fails, its resources are not recovered
 
 All resources remain available if

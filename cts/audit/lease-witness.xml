@@ -42,7 +42,7 @@ Resources go down if
 
 The cluster is degraded if
   witness 192.0.2.9 fails
-    n1, n2: the node can no longer be fenced by lease
+    n1, n2: self-fencing of the node becomes unavailable
       if the node fails, its resources are not recovered
 
 All resources remain available if

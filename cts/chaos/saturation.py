@@ -21,7 +21,7 @@ from lab import DUMMY, Lab, kernel  # noqa: E402
 RESOURCES_PER_NODE = 5
 PROGRESS_S = 300
 # cts/tidy/chaos_messages.py checks that the product still has these messages.
-LATE_MESSAGES = ("cannot renew the lease of this node",)
+LATE_MESSAGES = ("cannot renew the self-fencing lease of this node",)
 
 
 def spin(niceness: int) -> None:

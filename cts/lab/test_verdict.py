@@ -78,7 +78,7 @@ alert log {PROGRAM}
         self.lab.stop_daemon("qnetd")
         self.addCleanup(self.lab.start_daemon, "qnetd")
         self.expect_problem("is not voting for node1")
-        self.expect(0, "quorum is lost without")
+        self.expect(0, "quorum would be lost without")
         self.assertIn("(ffsplit): NO VOTE", self.good("cluster", "status"))
 
     def test_a_failed_fence_check(self):

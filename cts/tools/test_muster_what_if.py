@@ -174,8 +174,7 @@ class WhatIfTest(OnFile):
         lines = self.good("why", "start", "web", "n2").splitlines()
         self.assertIn("start web on n2: ", lines[0])
         self.assertEqual(lines[-1].strip(),
-                         "because of fence n1: it is no longer part of the "
-                         "cluster")
+                         "because of fence n1: it left the cluster unexpectedly")
         self.assertEqual(self.good("why", "web_start_0@n2").splitlines(),
                          lines)
 
@@ -187,10 +186,10 @@ class WhatIfTest(OnFile):
     def test_a_lost_node_moves_services_and_costs_time(self):
         """The first question of an operator."""
         text = self.good("simulate", "node-down", "n1")
-        self.assertIn("1. node-down n1\n  fence n1 (reboot): it is no longer "
-                      "part of the cluster\n", text)
-        self.assertIn("start db on n2: node n1 must be fenced: it is no "
-                      "longer part of the cluster\n    db moves from n1\n", text)
+        self.assertIn("1. node-down n1\n  fence n1 (reboot): it left "
+                      "the cluster unexpectedly\n", text)
+        self.assertIn("start db on n2: node n1 must be fenced: it left "
+                      "the cluster unexpectedly\n    db moves from n1\n", text)
         self.assertIn("    db: n1 -> n2\n    web: n1 -> n2\n", text)
         self.assertIn("  Downtime:\n", text)
         self.assertLess(text.index("start db on n2"),

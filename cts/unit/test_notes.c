@@ -237,7 +237,7 @@ START_TEST(a_lease_confirms_no_power_off)
     fence.state = MU_FENCE_DONE;
     fence.is_by_lease = true;
     ck_assert_str_eq(text_of(look(3101, false), "text"),
-                     "fencing of node2 (off) by lease: succeeded, but the node might only have "
+                     "fencing of node2 (off) by self-fencing: succeeded, but the node might only have "
                      "been reset");
 }
 END_TEST

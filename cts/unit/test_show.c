@@ -784,6 +784,21 @@ START_TEST(reasons_that_are_no_utf8_are_made_so)
 }
 END_TEST
 
+START_TEST(only_the_coordinator_reports_a_postponement)
+{
+    json_auto_t *answer = NULL;
+
+    place("web", NULL, 0, 0, NULL);
+    state.arena = &arena;
+    ck_assert(mu_state_set_attribute(&state, &nodes[0], "#postponed", "db"));
+    ck_assert(mu_state_set_attribute(&state, &nodes[1], "#postponed", "web"));
+    answer = mu_show_status(&sight, &arena);
+    ck_assert_str_eq(text_of(answer, "health"), "degraded");
+    ck_assert_uint_eq(json_array_size(json_object_get(answer, "problems")), 1);
+    ck_assert_ptr_nonnull(find(json_object_get(answer, "problems"), "what", "web"));
+}
+END_TEST
+
 START_TEST(lost_node_comes_first_with_what_is_waited_for)
 {
     const json_t *one;
@@ -801,6 +816,12 @@ START_TEST(lost_node_comes_first_with_what_is_waited_for)
                      "its resources are recovered when it is fenced or confirmed off");
     one = find(json_object_get(answer, "nodes"), "name", "node3");
     ck_assert_str_eq(text_of(one, "state"), "unclean");
+    json_decref(answer);
+
+    sight.is_quorate = false;
+    answer = mu_show_status(&sight, &arena);
+    ck_assert_str_eq(text_of(find(json_object_get(answer, "problems"), "what", "node3"), "next"),
+                     "fencing and recovery wait until this partition has quorum");
     json_decref(answer);
 }
 END_TEST
@@ -1484,6 +1505,7 @@ main(void)
     tcase_add_test(tcase, a_failed_stop_with_a_failing_device_has_remedies_that_work);
     tcase_add_test(tcase, a_node_that_cannot_be_fenced_has_the_failure_of_its_device);
     tcase_add_test(tcase, a_blocked_failure_is_an_error_even_if_the_resource_is_disabled);
+    tcase_add_test(tcase, only_the_coordinator_reports_a_postponement);
     tcase_add_test(tcase, lost_node_comes_first_with_what_is_waited_for);
     tcase_add_test(tcase, a_daemon_that_is_too_old_is_named);
     tcase_add_test(tcase, a_node_that_refuses_an_old_cluster_gives_the_upgrade_path);

@@ -440,7 +440,7 @@ START_TEST(the_summary_of_self_fencing_covers_remote_nodes)
     }
     status = status_get();
     assert_has(mu_self_fencing_text_summarize(status, arena),
-               "remote nodes: 198 of 200 armed, failover 48 s");
+               "remote nodes: 198 of 200 armed, failover after 48 s");
     mu_text_buffer_init(&metrics, arena);
     mu_metrics_live_add_status(status, &metrics);
     assert_has(metrics.data, "muster_remote_nodes_unarmed 2\n");

@@ -734,9 +734,9 @@ state_text(const struct mu_why *why, const struct mu_plan_reason *reason)
             "connections, fence devices and guests' containers cannot run on a remote node",
         [MU_REASON_FAILBACK] = "it ran there before the cluster update",
         [MU_REASON_PREREQUISITE] = "that node is ordered to start after it",
-        [MU_REASON_RECONNECT] = "the last attempt to connect failed, and the next one is not due",
+        [MU_REASON_RECONNECT] = "the remote node is unreachable; waiting to retry the connection",
         [MU_REASON_LEAVING] = "its remote node is shutting down",
-        [MU_REASON_AVOIDED] = "this node has just lost or failed to open the connection",
+        [MU_REASON_AVOIDED] = "its last connection to the remote node failed",
     };
 
     if (reason->kind == MU_REASON_UNMANAGED) {

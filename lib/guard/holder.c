@@ -327,12 +327,14 @@ expiry_warning_update(struct mu_guard *guard)
         mu_guard_add_effect(guard, MU_GUARD_EFFECT_DANGER)->text = text;
     }
     if (is_in_danger && !holder->is_in_danger) {
-        mu_guard_trace(guard, MU_TRACE_WARNING,
-                       "cannot renew the lease of this node; it resets in %lld ms unless enough "
-                       "voters answer",
-                       (long long)(guard->memory.deadline_ms - guard->now_ms));
+        mu_guard_trace(
+            guard, MU_TRACE_WARNING,
+            "cannot renew the self-fencing lease of this node; it resets in %lld ms unless enough "
+            "nodes, witnesses or disks respond",
+            (long long)(guard->memory.deadline_ms - guard->now_ms));
     } else if (!is_in_danger && holder->is_in_danger) {
-        mu_guard_trace(guard, MU_TRACE_INFO, "this node is no longer about to reset");
+        mu_guard_trace(guard, MU_TRACE_INFO,
+                       "the pending self-fencing reset of this node is cancelled");
     }
     holder->danger_id = id;
     holder->is_in_danger = is_in_danger;

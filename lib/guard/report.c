@@ -168,7 +168,8 @@ unarmed_explain(const struct mu_guard *guard, struct mu_arena *arena)
         !mu_guard_is_timestamp_fresh(guard, mu_guard_arming_third_voter_grant_ms(guard)) ||
         (guard->arming.terms.disks_count > 0 &&
          !mu_guard_is_timestamp_fresh(guard, mu_guard_disks_last_grant_ms(guard)))) {
-        return missing_grants_append(guard, "too few voters or disks grant its lease", arena);
+        return missing_grants_append(
+            guard, "too few nodes, witnesses or disks respond to renew its lease", arena);
     }
     return "the node is being armed";
 }
@@ -217,7 +218,8 @@ degraded_explain(const struct mu_guard *guard, struct mu_arena *arena)
     if (!mu_guard_blocks_majority(terms, answers) ||
         disks < mu_guard_disks_needed_to_prove_expiry(terms)) {
         return missing_grants_append(
-            guard, "too few voters or disks are left to confirm that it has reset", arena);
+            guard, "if it failed, too few nodes, witnesses or disks could confirm its reset",
+            arena);
     }
     if (mu_guard_blocks_majority(terms, records)) {
         return NULL;
@@ -240,7 +242,8 @@ start_refusal_explain(const struct mu_guard *guard, struct mu_arena *arena)
     }
     return mu_guard_has_lease(guard)
                ? NULL
-               : missing_grants_append(guard, "too few voters or disks grant its lease", arena);
+               : missing_grants_append(
+                     guard, "too few nodes, witnesses or disks respond to renew its lease", arena);
 }
 
 static void

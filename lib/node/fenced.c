@@ -189,7 +189,8 @@ guard_report_handle(struct mu_core *core)
         return false;
     }
     mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_SELF,
-                  "this node was fenced by lease while it ran nothing; restarting musterd to "
+                  "the cluster considers this node fenced; it needed no reset, because it "
+                  "ran nothing; restarting musterd to "
                   "rejoin the cluster");
     mu_core_add(core, MU_EFFECT_EXIT)->exit_code = core->is_shutting ? 0 : MU_EFFECT_EXIT_AGAIN;
     core->phase = MU_CORE_ENDED;

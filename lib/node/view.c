@@ -214,7 +214,7 @@ mu_view_quorum(struct mu_core *core, const struct mu_event_quorum *event)
     if (core->membership.is_quorate && !event->is_quorate) {
         core->membership.quorum_lost = core->now;
         mu_crash_loop_request_retry(core);
-        if (event->linked_count > 0) {
+        if (event->linked_count > 1) {
             mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
                           "this partition has no quorum, although %u of %u "
                           "nodes are reachable on Corosync's links",

@@ -710,7 +710,7 @@ mu_fence_begin(struct mu_apply *apply, uint32_t target_id,
     mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_FENCE, &about,
                    "fencing (%s) of node \"%s\" requested%s%s", fence->action,
                    about.node, *fence->cause ? ": " : "",
-                   fence->cause);
+                   mu_old_reason_reword_prefix(apply->scratch, fence->cause));
     attempt_begin(apply, fence);
     if (target && target->is_remote && strcmp(fence->action, "on") != 0) {
         target->remote.is_condemned =

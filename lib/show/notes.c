@@ -308,7 +308,7 @@ compare_view(struct pass *pass)
 
     if (pass->diff.has_new_view) {
         mu_text_format(text, sizeof(text),
-                       "view %" PRIu64 ": %" PRIu32 " member%s, %s",
+                       "membership change %" PRIu64 ": %" PRIu32 " member%s, %s",
                        pass->state->view, pass->state->members_count,
                        pass->state->members_count == 1 ? "" : "s",
                        pass->state->is_quorate ? "quorate" : "no quorum");
@@ -370,10 +370,10 @@ static void
 note_lease(struct pass *pass, const struct mu_state_node *node, bool is_reset)
 {
     static const char *const texts[] = {
-        [MU_LEASE_UNARMED] = "is not armed",
-        [MU_LEASE_LAPSED] = "has no lease",
-        [MU_LEASE_DEGRADED] = "is armed, but cannot be fenced by lease",
-        [MU_LEASE_ARMED] = "is armed"};
+        [MU_LEASE_UNARMED] = "is not armed for self-fencing",
+        [MU_LEASE_LAPSED] = "has no self-fencing lease, and cannot start resources",
+        [MU_LEASE_DEGRADED] = "is armed, but its self-fencing is unavailable",
+        [MU_LEASE_ARMED] = "is armed for self-fencing"};
     const struct mu_lease_status lease = mu_fence_lease_status(node);
     const struct about about = {.kind = "lease", .node = node->name};
     char text[LINE_SIZE];
@@ -505,7 +505,7 @@ fence_describe(const struct mu_state_fence *fence, const char *target, bool is_f
         mu_text_format(attempt, sizeof(attempt), ", attempt %" PRIu32, fence->attempt);
     }
     mu_text_format(text, size, "fencing of %s (%s)%s%s%s: %s%s%s%s%s", target, fence->action,
-                   is_by_lease                       ? " by lease"
+                   is_by_lease                       ? " by self-fencing"
                    : *fence->device && !is_confirmed ? " with device "
                                                      : "",
                    is_confirmed || is_by_lease ? "" : fence->device, attempt,
@@ -1115,6 +1115,11 @@ compare_outlook(struct pass *pass)
         mu_text_format(text, sizeof(text),
                        "the cluster now %s (previously: %s)", now->text,
                        before->text);
+        if (strcmp(now->text, before->text) == 0) {
+            mu_text_format(text, sizeof(text),
+                           "more failures would now cause an outage; the cluster still %s",
+                           now->text);
+        }
         link = link_make(&pass->history->trigger, "o%" PRIu64,
                          pass->history->numbers + 1);
         note(pass,

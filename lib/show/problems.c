@@ -293,10 +293,9 @@ add_cluster(struct report *report)
         add(report,
             &(struct mu_diagnostic){
                 .object = "corosync",
-                .message = "Corosync is not delivering messages on this node; the "
-                           "other nodes might have formed a cluster without this "
-                           "node; no new operations start on this node",
-                .detail = "musterd resumes automatically when Corosync recovers; "
+                .message = "Corosync is not delivering messages, so this node might be isolated "
+                           "and starts no operations",
+                .detail = "this is normal for a few seconds after a node has failed; if it persists, "
                           "check Corosync with: systemctl status corosync; for "
                           "the current state, run \"muster status\" on another "
                           "node"});
@@ -312,6 +311,15 @@ fencing_progress(const struct report *report, const struct mu_state_node *node)
     return mu_text_make(report->arena,
                         "fencing is %s%s; its resources are recovered when fencing succeeds",
                         wait ? "waiting for " : "in progress", wait ? wait : "");
+}
+
+static bool
+is_stopped_by_quorum(const struct report *report)
+{
+    const struct mu_config *config = report->sight->state->config;
+
+    return !report->sight->is_quorate && config &&
+           config->options.quorum_policy != MU_QUORUM_IGNORE;
 }
 
 static void
@@ -357,6 +365,8 @@ add_unclean(struct report *report, const struct mu_state_node *node)
                           ? fencing_progress(report, node)
                       : mu_grace_rejoin_ms(state, node) > 0
                           ? "quorum has just returned; the node is fenced unless it rejoins shortly"
+                      : is_stopped_by_quorum(report)
+                          ? "fencing and recovery wait until this partition has quorum"
                           : "its resources are recovered when it is fenced or "
                             "confirmed off",
             .remedies.command = mu_show_remote_confirm_command(report->sight, node->id, report->arena),
@@ -544,7 +554,7 @@ add_nodes(struct report *report)
                                                        : "offline: fenced";
             problem.detail = node->was_fenced
                                  ? "if the node is powered off, boot it; it rejoins when musterd "
-                                   "starts; if it does not, check its authkey and corosync.conf"
+                                   "starts; otherwise check its network, authkey and corosync.conf"
                                  : "the node rejoins when musterd starts; if it does not, check its "
                                    "authkey and corosync.conf";
             break;
@@ -661,7 +671,7 @@ add_fencing(struct report *report)
                 .message = mu_text_make(
                     report->arena, "fencing (%s) of %s %s%s: %s",
                     one->action, target,
-                    is_by_lease    ? "by lease failed"
+                    is_by_lease    ? "by self-fencing failed"
                     : *one->device ? "failed with device "
                                    : "failed",
                     is_by_lease ? "" : one->device, one->reason),
@@ -783,7 +793,8 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
     if (retry) {
         return retry;
     }
-    return mu_text_make(report->arena, "no automatic recovery; for details, run: muster why %s",
+    return mu_text_make(report->arena, "no automatic recovery%s; for details, run: muster why %s",
+                        is_stopped_by_quorum(report) ? " without quorum" : "",
                         instance->resource);
 }
 
@@ -1152,11 +1163,9 @@ has_way_back(const struct mu_status_context *sight, const struct mu_tree_item *i
 static void
 stand_vacant(const struct report *report, struct mu_alert_health *stand)
 {
-    const struct mu_status_context *sight = report->sight;
     MU_VEC(struct mu_alert_down) vacant = {0};
 
-    if (!sight->is_quorate &&
-        sight->state->config->options.quorum_policy != MU_QUORUM_IGNORE) {
+    if (is_stopped_by_quorum(report)) {
         return;
     }
     for (size_t i = 0; i < report->tree->rows.count; i++) {

@@ -491,7 +491,7 @@ recovery_fault(const struct trial *trial)
     }
     if (!snapshot->is_quorate) {
         return mu_text_make(
-            trial->arena, "quorum is lost without %s (%u of %u votes left)",
+            trial->arena, "quorum would be lost without %s (%u of %u votes left)",
             lost_names_format(trial, trial->lost_count), trial->votes_left,
             votes->expected);
     }
@@ -1064,7 +1064,7 @@ arbiter_fail(struct trial *trial, uint32_t arbiter)
         return;
     }
     fencing_compare(trial, &(struct mu_fenceable){trial->snapshot, resets->leases, NULL, false},
-                    "the node can no longer be fenced by lease");
+                    "self-fencing of the node becomes unavailable");
 }
 
 /* Ids are unique: this is a total order. */

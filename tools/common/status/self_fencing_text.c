@@ -29,12 +29,11 @@ mu_self_fencing_text_armed_count(const json_t *status, struct mu_arena *arena)
     if (unknown == online) {
         return online == 0 ? "applies to no online node" : "arming unknown";
     }
-    return mu_text_make(
-        arena, "%lld of %lld armed%s%s", armed, online,
-        fenceable < armed
-            ? mu_text_make(arena, " but %lld cannot be fenced by lease", armed - fenceable)
-            : "",
-        unknown > 0 ? mu_text_make(arena, ", %lld unknown", unknown) : "");
+    return mu_text_make(arena, "%lld of %lld armed%s%s", armed, online,
+                        fenceable < armed
+                            ? mu_text_make(arena, " but unavailable for %lld", armed - fenceable)
+                            : "",
+                        unknown > 0 ? mu_text_make(arena, ", %lld unknown", unknown) : "");
 }
 
 static void
@@ -71,11 +70,11 @@ mu_self_fencing_text_summarize(const json_t *status, struct mu_arena *arena)
     mu_text_buffer_init(&text, arena);
     mu_text_buffer_add(&text, "%s", mu_self_fencing_text_armed_count(status, arena));
     if (mu_field_number(summary, "failover_ms") > 0) {
-        mu_text_buffer_add(&text, ", failover %s",
+        mu_text_buffer_add(&text, ", failover after %s",
                            mu_seconds_format(arena, mu_field_number(summary, "failover_ms")));
     }
     if (mu_field_number(summary, "outage_ms") > 0) {
-        mu_text_buffer_add(&text, ", survives %s without network",
+        mu_text_buffer_add(&text, ", tolerates a network outage of %s",
                            mu_seconds_format(arena, mu_field_number(summary, "outage_ms")));
     }
     if (json_is_object(witness)) {
@@ -92,7 +91,7 @@ mu_self_fencing_text_summarize(const json_t *status, struct mu_arena *arena)
     }
     if (mu_field_number(summary, "remote_failover_ms") > 0) {
         mu_text_buffer_add(
-            &text, ", failover %s",
+            &text, ", failover after %s",
             mu_seconds_format(arena, mu_field_number(summary, "remote_failover_ms")));
     }
     return text.data;
@@ -117,7 +116,8 @@ mu_self_fencing_text_method(const json_t *fencing, struct mu_arena *arena)
     if (mu_field_is_true(fencing, "by_lease")) {
         return mu_field_text_equals(fencing, "state", "retrying")
                    ? ""
-                   : mu_text_make(arena, " by lease%s", mu_self_fencing_text_power_note(fencing));
+                   : mu_text_make(arena, " by self-fencing%s",
+                                  mu_self_fencing_text_power_note(fencing));
     }
     if (!device) {
         return "";

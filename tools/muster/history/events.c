@@ -87,8 +87,8 @@ write_timelines(const struct mu_tool *tool, const json_t *list)
     } steps[] = {
         {"fence_asked_after_ms", "fencing requested"},
         {"fence_done_after_ms", "fencing completed"},
-        {"first_start_after_ms", "first start"},
-        {"settled_after_ms", "idle"},
+        {"first_start_after_ms", "first start attempted"},
+        {"settled_after_ms", "cluster idle"},
     };
 
     mu_output_format("FAILOVERS (times since the failure was detected; for "
@@ -158,7 +158,7 @@ write_summary(const struct mu_tool *tool, const json_t *history)
         mu_output_line("No events match.");
     }
     if (oldest) {
-        mu_output_format("\nThis node has events since %s%s.\n", mu_timespec_localize(oldest, time),
+        mu_output_format("\nThe event history of this node starts at %s%s.\n", mu_timespec_localize(oldest, time),
                          json_is_integer(json_object_get(history, "next"))
                              ? "; to show more of them, use --since or --full"
                              : "");

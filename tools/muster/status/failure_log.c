@@ -330,7 +330,7 @@ mu_failure_log_write(const json_t *log, struct mu_text_buffer *text)
         mu_text_buffer_add(text, "    configured check: %s\n", mu_field_text(log, "check"));
     }
     if (mu_field_text(log, "unavailable")) {
-        mu_text_buffer_add(text, "    not available: %s\n", mu_field_text(log, "unavailable"));
+        mu_text_buffer_add(text, "    log not available: %s\n", mu_field_text(log, "unavailable"));
     } else if (json_array_size(json_object_get(log, "lines")) == 0) {
         mu_text_buffer_add(text, "    the journal has no messages from %s for this failure\n",
                            mu_field_text(log, "source"));

@@ -491,7 +491,7 @@ write_fencings(struct answer *answer, const char *node, const char *id)
         }
         mu_text_buffer_add(&answer->text, "  fencing of %s (%s) at %s: %s%s%s\n    cause: %s\n",
                            target, action, mu_field_text(one, "asked"), mu_field_text(one, "state"),
-                           mu_field_is_true(one, "by_lease") ? " (by lease)" : "",
+                           mu_field_is_true(one, "by_lease") ? " (by self-fencing)" : "",
                            mu_self_fencing_text_power_note(one),
                            mu_field_text_or(one, "cause", "not recorded"));
         if (mu_field_text(one, "waiting_for")) {
