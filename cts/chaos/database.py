@@ -296,7 +296,9 @@ class Operator:
                 raise LabError(f"the database has not recovered within {RECOVERY_S} s")
             if primary != (found := database.find_primary()):
                 primary, checked = found, time.monotonic()
-            is_overdue = time.monotonic() > checked + OVERDUE_S
+            # A promotion waits for all starts. A cleanup before it would repeat a start that hangs.
+            is_overdue = time.monotonic() > checked + OVERDUE_S and (
+                bool(primary) or self.run("muster wait --timeout 1").returncode == 0)
             self.repair(is_overdue)
             checked = time.monotonic() if is_overdue else checked
             time.sleep(1)
