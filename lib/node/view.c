@@ -365,7 +365,8 @@ doubted_nodes_list(struct mu_core *core, struct mu_body_view *view)
         const struct mu_state_node *node = mu_state_find_node(&core->state, hello->nodelist[i].id);
 
         if ((hello->live_nodes[i / 64] >> i % 64 & 1) != 0 && node &&
-            mu_doubt_is_recorded_down(node) && !node->is_newly_down &&
+            mu_doubt_is_recorded_down(node) &&
+            !mu_doubt_is_exempt(node, !core->state.is_quorate || view->was_away) &&
             !mu_state_find_member(&core->state, node->id)) {
             view->doubted_nodes[view->doubted_nodes_count++] = node->id;
         }

@@ -12,6 +12,12 @@ mu_doubt_is_recorded_down(const struct mu_state_node *node)
     return node->state == MU_NODE_STATE_DOWN || node->is_doubted;
 }
 
+bool
+mu_doubt_is_exempt(const struct mu_state_node *node, bool was_cut_off)
+{
+    return node->is_newly_down && (node->is_confirmed_off || !was_cut_off);
+}
+
 /* The node counts as at a cold start: nothing is known of it, not even its boot ID. */
 static void
 doubt_confirm(struct mu_apply *apply, struct mu_state_node *node)
@@ -51,8 +57,8 @@ mu_doubt_on_view(struct mu_apply *apply, const struct mu_body_view *view, bool w
     struct mu_state *state = apply->state;
     const bool is_supported = MU_ALL(member, view->members, view->members_count,
                                      member->feature_level >= MU_FEATURE_SILENT_QUORUM);
-    const bool is_silent =
-        is_supported && (!was_quorate || view->was_away) && is_quorum_silent(state, view);
+    const bool was_cut_off = is_supported && (!was_quorate || view->was_away);
+    const bool is_silent = was_cut_off && is_quorum_silent(state, view);
 
     for (uint32_t i = 0; i < view->doubted_nodes_count; i++) {
         struct mu_state_node *node = mu_state_get_node(state, view->doubted_nodes[i]);
@@ -67,6 +73,7 @@ mu_doubt_on_view(struct mu_apply *apply, const struct mu_body_view *view, bool w
             node->is_doubted ? mu_state_find_fence(state, node->id) : NULL;
         const bool is_requested = fence && fence->client; /* A user's fencing is not cancelled. */
 
+        node->is_newly_down = mu_doubt_is_exempt(node, was_cut_off);
         node->is_doubted &= node->state != MU_NODE_STATE_DOWN;
         if (node->is_doubted &&
             (!is_supported || is_requested || mu_apply_is_in_view(view, node->id))) {

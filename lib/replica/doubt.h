@@ -15,6 +15,10 @@
 /* Returns whether 'node' is recorded as down, apart from a provisional doubt. */
 bool mu_doubt_is_recorded_down(const struct mu_state_node *node);
 
+/* Returns whether 'node' is known to have gone down after any missed membership. A fencing shows
+ * that only until this partition 'was_cut_off', because the node can then have booted unseen. */
+bool mu_doubt_is_exempt(const struct mu_state_node *node, bool was_cut_off);
+
 /* Raises and ends the doubts, before the members of 'view' replace the former ones. */
 void mu_doubt_on_view(struct mu_apply *apply, const struct mu_body_view *view, bool was_quorate);
 
