@@ -43,6 +43,8 @@ enum {
     SHAPES,
     FUTILE = SHAPES,
     UNPROBED,
+    CROWDED,
+    ATTRACTED,
     PLANS_MAX = 16
 };
 
@@ -56,6 +58,10 @@ static const struct {
     [UNPROBED] =
         {PRIMITIVE("web", META("web", "allow-migrate", "true")),
          "<rsc_location id='l' rsc='web' node='n2' score='0' resource-discovery='never'/>"},
+    [CROWDED] = {PRIMITIVE("db", CPU("db", "1")) PRIMITIVE("web", ""),
+                 WITH("web", "db", "INFINITY")},
+    [ATTRACTED] = {PRIMITIVE("db", CPU("db", "1") META("db", "priority", "1")) PRIMITIVE("web", ""),
+                   "<rsc_location id='l' rsc='web' node='n2' score='INFINITY'/>"},
     [CONTRADICTION] = {PRIMITIVE("db", CPU("db", "3")) PRIMITIVE("web", ""),
                        WITH("web", "db", "INFINITY") WITH("db", "web", "INFINITY")},
     [CAPACITY] = {PRIMITIVE("db", CPU("db", "2"))
@@ -75,12 +81,13 @@ cluster_make(int shape, bool has_base)
 {
     const char *xml = mu_text_make(
         &arena,
-        "<cib have-quorum='1'><configuration><crm_config>%s%s</crm_config><nodes>"
+        "<cib have-quorum='1'><configuration><crm_config>%s%s%s</crm_config><nodes>"
         "<node id='1' uname='n1'>%s</node><node id='2' uname='n2'>%s</node></nodes>"
         "<resources>%s%s</resources><constraints>%s%s</constraints></configuration><status>"
         "<node_state id='1' uname='n1' " ONLINE "/><node_state id='2' uname='n2' " ONLINE "/>"
         "</status></cib>",
         PAIR("cluster_property_set", "", "stonith-enabled", "false"),
+        shape == ATTRACTED ? PAIR("cluster_property_set", "", "no-quorum-policy", "freeze") : "",
         PAIR("cluster_property_set", "", "placement-strategy", "utilization"), CPU("n1", "2"),
         CPU("n2", "2"), shapes[shape].resources, has_base ? PRIMITIVE("fs", "") : "",
         shapes[shape].constraints, has_base ? ORDER("fs", "web") PREFERENCE : "");
@@ -261,6 +268,18 @@ teardown(void)
     mu_arena_done(&arena);
 }
 
+/* An infinite preference ties with the stickiness, and the empty node has more room. */
+START_TEST(a_frozen_partition_breaks_no_tie_by_a_move)
+{
+    struct mu_snapshot *snapshot = settle(cluster_make(CROWDED, false), false);
+
+    ck_assert_uint_eq(node_find(snapshot, "web"), 0);
+    snapshot->config = cluster_make(ATTRACTED, false)->config;
+    snapshot->is_quorate = false;
+    ck_assert(!is_stopped(mu_sched_plan(&arena, snapshot, 0), "web"));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -278,6 +297,7 @@ main(void)
     tcase_add_test(tcase, futile_restarts_become_rarer_until_one_succeeds);
     tcase_add_loop_test(tcase, a_new_cause_ends_a_delay, 0, CAUSES);
     tcase_add_test(tcase, an_interrupted_migration_to_an_unprobed_node_continues);
+    tcase_add_test(tcase, a_frozen_partition_breaks_no_tie_by_a_move);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -75,8 +75,7 @@ actions_make(struct mu_sched *sched)
 static void
 frozen_partition_pin(struct mu_sched *sched)
 {
-    if (sched->is_quorate || sched->quorum_policy != MU_QUORUM_FREEZE ||
-        (sched->flags & MU_SCHED_BARE)) {
+    if (!mu_place_is_pinned(sched)) {
         return;
     }
     for (size_t i = 0; i < sched->resources.count; i++) {

@@ -523,6 +523,13 @@ missing_program_ban(struct mu_sched *sched, struct mu_sched_resource *resource)
     }
 }
 
+bool
+mu_place_is_pinned(const struct mu_sched *sched)
+{
+    return !sched->is_quorate && sched->quorum_policy == MU_QUORUM_FREEZE &&
+           !(sched->flags & MU_SCHED_BARE);
+}
+
 static void
 best_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
             uint32_t preferred, bool stops_if_nowhere)
@@ -532,6 +539,9 @@ best_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
 
     missing_program_ban(sched, resource);
     best = best_find(sched, resource, mu_state_current_node(sched, resource));
+    if (preferred == MU_STATE_NONE && mu_place_is_pinned(sched)) {
+        preferred = mu_state_current_node(sched, resource);
+    }
     if (preferred == MU_STATE_NONE) {
         preferred = roomiest;
     }

@@ -24,4 +24,7 @@ uint32_t mu_place_assign(struct mu_sched *sched,
 /* Orders the start of 'resource' after the stops that make room for it. */
 void mu_place_order(struct mu_sched *sched, struct mu_sched_resource *resource);
 
+/* Returns whether resources must stay where they are, because the partition is frozen. */
+bool mu_place_is_pinned(const struct mu_sched *sched);
+
 #endif /* MU_SCHED_PLACE_H */
