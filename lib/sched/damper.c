@@ -242,6 +242,6 @@ mu_damper_describe(struct mu_arena *arena, const char *resource)
 {
     return mu_text_make(
         arena,
-        "the move or restart of resource \"%s\" is postponed, because other events have interrupted it repeatedly",
+        "the move or restart of resource \"%s\" was postponed, because other events have interrupted it repeatedly",
         resource);
 }

@@ -332,7 +332,7 @@ node_hazards_add(const struct mu_status_context *context, const struct mu_leases
             .severity = MU_SEVERITY_WARNING,
             .object = "fencing",
             .node = fault.node,
-            .message = mu_text_make(arena, "%s can currently be fenced only by lease: %s",
+            .message = mu_text_make(arena, "%s can currently be fenced only by self-fencing: %s",
                                     fault.node, fencing.device),
             .remedies.advice = "for details, run: muster fence check"};
     }

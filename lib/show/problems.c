@@ -986,9 +986,9 @@ add_postponed(struct report *report)
                         .severity = MU_SEVERITY_WARNING,
                         .object = mu_arena_strdup(report->arena, resource),
                         .message = mu_damper_describe(report->arena, resource),
-                        .detail = "the cluster tries again later, or when a resource or constraint "
-                                  "changes; check the constraints and utilization, or pause "
-                                  "whatever keeps changing node attributes"});
+                        .detail = "check its constraints, or pause whatever keeps changing node "
+                                  "attributes; the cluster tries again after a growing delay, or "
+                                  "at once if you change any resource or constraint"});
     }
 }
 

@@ -14,7 +14,7 @@ const char *mu_self_fencing_text_armed_count(const json_t *status, struct mu_are
 /* Returns the same followed by the times, the witness and the disks; or null. */
 const char *mu_self_fencing_text_summarize(const json_t *status, struct mu_arena *arena);
 
-/* Returns "by lease", "with device ID" or the confirmation of a user for an entry of the
+/* Returns "by self-fencing", "with device ID" or the confirmation of a user for an entry of the
  * fencing history, with a separator in front. Empty without a device, and for a lease step that
  * has failed. */
 const char *mu_self_fencing_text_method(const json_t *fencing, struct mu_arena *arena);

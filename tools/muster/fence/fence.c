@@ -235,7 +235,7 @@ print_history_entry(const json_t *row)
                      mu_field_text_or(row, "target", "a removed node"),
                      mu_field_text(row, "state"));
     if (mu_field_is_true(row, "by_lease")) {
-        mu_output_format(", by lease%s", mu_self_fencing_text_power_note(row));
+        mu_output_format(", by self-fencing%s", mu_self_fencing_text_power_note(row));
     } else {
         print_field_if_set(
             row, "device",

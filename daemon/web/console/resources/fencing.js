@@ -17,7 +17,7 @@ const RECENT_COUNT = 10;
 function drawWarnings({fencing_enabled: isEnabled, faults = []}) {
   const byCause = new Map();
   for (const {node, fencing, devices} of faults) {
-    const cause = fencing ? `cannot be fenced: ${fencing}` : devices && `can be fenced only by lease: ${devices}`;
+    const cause = fencing ? `cannot be fenced: ${fencing}` : devices && `can be fenced only by self-fencing: ${devices}`;
     if (cause) byCause.set(cause, [...byCause.get(cause) ?? [], node]);
   }
   return [
