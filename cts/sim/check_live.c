@@ -51,6 +51,25 @@ tend(struct mu_sim *sim, uint32_t node)
     }
 }
 
+/* A cleanup of all nodes keeps the block on a node that is down; the operator has to name it. */
+static void
+blocks_clean_up(struct mu_sim *sim, const struct mu_state *state)
+{
+    for (uint32_t i = 0; i < state->unproven.blocks_count; i++) {
+        const struct mu_state_node *node =
+            mu_state_find_node(state, state->unproven.blocks[i].node_id);
+
+        if (node && node->state == MU_NODE_STATE_DOWN) {
+            struct mu_event event = {
+                .request = {.type = MU_REQUEST_CLEANUP,
+                            .node = mu_arena_strdup(&sim->world.arena, node->name)}};
+
+            (void)mu_sim_client_ask(sim, state->members[0].node_id, &event);
+            return;
+        }
+    }
+}
+
 /* What waits for a node that has left in order waits for ever when that node is
  * on standby now: operators end that. */
 static void
@@ -74,6 +93,8 @@ unlock(struct mu_sim *sim)
     } else if (state && state->locks_count > 0) {
         mu_sim_client_refresh(sim, state->locks[0].resource,
                               state->locks[0].node_id);
+    } else if (state) {
+        blocks_clean_up(sim, state);
     }
 }
 

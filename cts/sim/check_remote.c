@@ -261,25 +261,6 @@ staying_member_find(const struct mu_sim *sim, uint32_t member, const struct mu_s
     return member;
 }
 
-/* A cleanup of all nodes keeps the block on a node that is down; the operator has to name it. */
-static void
-blocks_clean_up(struct mu_sim *sim, uint32_t member, const struct mu_state *state)
-{
-    for (uint32_t i = 0; i < state->unproven.blocks_count; i++) {
-        const struct mu_state_node *node =
-            mu_state_find_node(state, state->unproven.blocks[i].node_id);
-
-        if (node && node->is_remote && node->state == MU_NODE_STATE_DOWN) {
-            struct mu_event event = {
-                .request = {.type = MU_REQUEST_CLEANUP,
-                            .node = mu_arena_strdup(&sim->world.arena, node->name)}};
-
-            (void)mu_sim_client_ask(sim, staying_member_find(sim, member, state), &event);
-            return;
-        }
-    }
-}
-
 /* A node that the cluster can neither reach nor fence is switched off and confirmed. */
 static void
 stranded_confirm(struct mu_sim *sim, uint32_t member, const struct mu_state *state)
@@ -326,7 +307,6 @@ mu_check_remote_tend(struct mu_sim *sim)
     mu_sim_remote_heal(sim);
     if (mu_sim_node_is_active(sim, member) && sim->remotes.stage == MU_SIM_REMOTE_STAGE_FAULTS &&
         sim->world.now_us > sim->options.heal_us + 30000000) {
-        blocks_clean_up(sim, member, mu_core_get_state(sim->nodes[member].core));
         stranded_confirm(sim, member, mu_core_get_state(sim->nodes[member].core));
         if (has_failure(mu_core_get_state(sim->nodes[member].core))) {
             mu_sim_client_clean(sim);
