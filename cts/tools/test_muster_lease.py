@@ -25,7 +25,8 @@ class Lease(OnFile):
 
     def findings(self):
         return [(one["risk"], one["nodes"] or one["what"], one["text"])
-                for one in self.json_of("check")["findings"] if "lease" in one["text"]]
+                for one in self.json_of("check")["findings"]
+                if "lease" in one["text"] or "self-fencing" in one["text"]]
 
     def test_check_names_what_keeps_a_node_from_being_fenced(self):
         self.load("lease")
