@@ -218,8 +218,7 @@ degraded_explain(const struct mu_guard *guard, struct mu_arena *arena)
     if (!mu_guard_blocks_majority(terms, answers) ||
         disks < mu_guard_disks_needed_to_prove_expiry(terms)) {
         return missing_grants_append(
-            guard, "if it failed, too few nodes, witnesses or disks could confirm its reset",
-            arena);
+            guard, "too few other nodes, witnesses or disks remain to confirm a reset", arena);
     }
     if (mu_guard_blocks_majority(terms, records)) {
         return NULL;

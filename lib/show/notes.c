@@ -372,7 +372,7 @@ note_lease(struct pass *pass, const struct mu_state_node *node, bool is_reset)
     static const char *const texts[] = {
         [MU_LEASE_UNARMED] = "is not armed for self-fencing",
         [MU_LEASE_LAPSED] = "has no self-fencing lease, and cannot start resources",
-        [MU_LEASE_DEGRADED] = "is armed, but its self-fencing is unavailable",
+        [MU_LEASE_DEGRADED] = "is armed, but the other nodes cannot rely on its self-fencing",
         [MU_LEASE_ARMED] = "is armed for self-fencing"};
     const struct mu_lease_status lease = mu_fence_lease_status(node);
     const struct about about = {.kind = "lease", .node = node->name};
@@ -1117,7 +1117,7 @@ compare_outlook(struct pass *pass)
                        before->text);
         if (strcmp(now->text, before->text) == 0) {
             mu_text_format(text, sizeof(text),
-                           "more failures would now cause an outage; the cluster still %s",
+                           "the cluster still %s, but has less redundancy than before",
                            now->text);
         }
         link = link_make(&pass->history->trigger, "o%" PRIu64,

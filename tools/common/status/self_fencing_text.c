@@ -31,7 +31,8 @@ mu_self_fencing_text_armed_count(const json_t *status, struct mu_arena *arena)
     }
     return mu_text_make(arena, "%lld of %lld armed%s%s", armed, online,
                         fenceable < armed
-                            ? mu_text_make(arena, " but unavailable for %lld", armed - fenceable)
+                            ? mu_text_make(arena, " (%lld of them cannot be fenced this way now)",
+                                           armed - fenceable)
                             : "",
                         unknown > 0 ? mu_text_make(arena, ", %lld unknown", unknown) : "");
 }
