@@ -136,6 +136,8 @@ protected-mode no
 dir /srv/redis
 dbfilename dump.rdb
 appendonly yes
+# By default, Redis acknowledges a write that it holds back during a slow fsync.
+appendfsync always
 logfile /var/log/redis/redis-server.log
 repl-timeout 10
 repl-ping-replica-period 1

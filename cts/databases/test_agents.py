@@ -57,8 +57,10 @@ RESOURCES = {
                          attribute("cpu_cores", "[0-9]+")),
     "color": with_state("ocf:pacemaker:attribute params state=/run/color name=color active_value=red",
                         "/run/color", attribute("color", "red")),
-    "health": with_state("ocf:pacemaker:HealthCPU params state=/run/health dampening=1s", "/run/health",
-                         attribute("#health-cpu", "green|yellow|red")),
+    # The agent can dampen its attribute by 30 s, and each new value restarts that delay. These
+    # limits keep the value independent of the load.
+    "health": with_state("ocf:pacemaker:HealthCPU params state=/run/health dampening=1s"
+                         " red_limit=0 yellow_limit=0", "/run/health", attribute("#health-cpu", "green")),
     "speed": with_state("ocf:pacemaker:ifspeed params iface=eth0 name=speed dampen=1",
                         "/run/resource-agents/ifspeed-speed", attribute("speed", "[0-9]+")),
     "capacity": with_state("NodeUtilization", "/run/resource-agents/*capacity*",

@@ -135,7 +135,8 @@ class Access(ConsoleTest):
     def snapshot(self):
         self.settle("node2")
         cib, jobs = (json.loads(self.good("api", name, node="node2")) for name in ("cib", "jobs"))
-        return (re.sub(r' execution-date="\d+"', "", cib["xml"]), cib["fencing"],
+        # num_updates also counts the memberships that Corosync forms again on a busy machine.
+        return (re.sub(r' (execution-date|num_updates)="\d+"', "", cib["xml"]), cib["fencing"],
                 [(job["id"], job["state"]) for job in jobs["jobs"]])
 
     @staticmethod

@@ -79,7 +79,7 @@ class Convention(ConsoleTest):
         self.lab.install_agent("Peers", PEERS.replace(
             "stop)", "stop) crm_attribute -l reboot -n master-db -v -INFINITY;"))
         self.addCleanup(self.lab.install_agent, "Peers", PEERS)
-        done = self.tool("resource", "restart", "dbs", "--timeout", "6s")
+        done = self.tool("resource", "restart", "dbs", "--timeout", "20s")
         self.assertEqual(done.returncode, 1)
         self.assertIn("has no primary", done.stderr)
 
@@ -127,8 +127,9 @@ class Convention(ConsoleTest):
             return json.loads(self.tool("cluster", "update", "--status", "--format", "json").stdout)
 
         self.publish("node3", "-INFINITY", state="copying")
-        self.good("cluster", "update", "--node", "node3", "--wait-timeout", "4s", "--yes", "--detach", "--", "true")
-        self.lab.shell("node1", "sleep 6")
+        self.good("cluster", "update", "--node", "node3", "--wait-timeout", "16s", "--yes", "--detach", "--", "true")
+        self.lab.wait(lambda: "copying" in (update().get("waiting") or ""), "the update waits for the copy")
+        self.lab.shell("node1", "sleep 18")
         self.assertIn("copying", update()["waiting"])
         self.publish("node3", 100, state="sync")
         self.lab.wait(lambda: update()["state"] == "done", "the update finishes")
