@@ -7,6 +7,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/time.h"
 #include "base/value.h"
 #include "crm/edit.h"
@@ -227,6 +228,13 @@ key_stage(const struct run *run)
     struct mu_text_buffer hex = {.arena = &run->tool->arena};
     unsigned char key[MU_SETUP_KEY_SIZE];
 
+    if (MU_ANY(node, run->ring->change.nodes, run->ring->change.nodes_count, node->next_key)) {
+        mu_tool_warn(
+            run->tool,
+            "authkey.next is not the same new key on all nodes, so it is replaced "
+            "with a generated key; if the former key is compromised, copy your key to every node "
+            "and rotate again");
+    }
     if (getrandom(key, sizeof(key), 0) != (ssize_t)sizeof(key)) {
         return mu_tool_fail(run->tool, "cannot generate random numbers for the key");
     }
