@@ -163,6 +163,7 @@ class Results(LabTest):
                       self.tool("job", "output", job, "--follow", "--timeout", "1").stderr)
         self.good("job", "release", job)
         self.assertEqual(follower.stdout.readline(), "try1\n")
+        self.assertIn("still running", self.done("job", "output", job).stderr)
         self.lab.run("node2", "touch", "/run/seen")
         self.assertEqual(follower.stdout.read(), "try2\ntry3\n")
         self.assertEqual(follower.wait(60), 0)

@@ -393,6 +393,12 @@ task_output_print(struct reader *reader)
                             "add --follow",
                             task_name(reader));
     }
+    if (is_in_state(reader, "running")) {
+        mu_tool_warn(tool,
+                     "job %s is still running, so its output can be incomplete; to wait for "
+                     "the rest, add --follow",
+                     task_name(reader));
+    }
     code = run_output_print(reader);
     if (!code && tool->is_json) {
         mu_job_output_write(tool, reader->collected.data);
