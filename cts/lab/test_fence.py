@@ -273,6 +273,7 @@ property stonith-enabled=true fence-reaction={reaction}
         self.settle()
         told = self.good("fence", "check")
         self.assertEqual(told.count("can be fenced"), 3, told)
+        self.assertIn("cannot shorten the wait", self.done("fence", "check", "--timeout", "30s").stderr)
         self.good("configure", "load", "update", "-", text="""\
 primitive fabric stonith:fence_fabric \\
   params pcmk_host_map="node1:broken node2:dark node3.example.test:p3" meta provides=unfencing

@@ -12,7 +12,6 @@ enum {
     ANSWERS_MS = 5000,
     RING_STEP_MS = 15000,
     PROTECT_MS = 60000,
-    DEVICES_MS = 60000, /* Fence devices are slow, and asked one by one. */
 };
 
 /* Remote nodes answer the query for host information and queries that name them, and are targets
@@ -151,12 +150,12 @@ query_wait_ms(const struct mu_tool *tool, const struct mu_node_query *query)
         return ANSWERS_MS;
     }
     if (query->type == MU_NODE_QUERY_FENCE_DEVICE ||
-        (query->type == MU_NODE_QUERY_FENCING && tool->timeout_ms > DEVICES_MS)) {
+        (query->type == MU_NODE_QUERY_FENCING && tool->timeout_ms > MU_MACHINES_DEVICES_MS)) {
         return tool->timeout_ms;
     }
     return query->type == MU_NODE_QUERY_COROSYNC || query->type == MU_NODE_QUERY_REMOTE_KEY
                ? RING_STEP_MS
-               : DEVICES_MS;
+               : MU_MACHINES_DEVICES_MS;
 }
 
 int

@@ -15,6 +15,9 @@
 #include "ring/ring_change.h"
 #include "tools/common/cli/tool.h"
 
+/* The shortest wait for fence devices, which are slow and are queried one by one. */
+enum { MU_MACHINES_DEVICES_MS = 60000 };
+
 /* Returns the API request that sends 'query'; null is HOST_INFO. A new reference. */
 json_t *mu_machines_request(struct mu_tool *tool, const struct mu_node_query *query);
 

@@ -52,7 +52,8 @@ print_lease(struct mu_arena *arena, const json_t *way, const json_t *lease)
         mu_output_line(fault);
     } else {
         mu_output_format("armed%s%s\n"
-                         "    fenced after %s; survives a network outage of %s\n",
+                         "    if lost, the node counts as fenced after %s; it survives a network "
+                         "outage of %s\n",
                          problem ? ", but cannot start resources: " : "", problem ? problem : "",
                          mu_seconds_format(arena, mu_field_number(lease, "wait_ms")),
                          mu_seconds_format(arena, mu_field_number(lease, "outage_ms")));
@@ -68,7 +69,7 @@ print_lease(struct mu_arena *arena, const json_t *way, const json_t *lease)
         mu_output_format("    witness %s\n", mu_field_text(lease, "witness"));
     }
     print_list(json_object_get(lease, "disks"), "disk ");
-    print_list(json_object_get(lease, "missing"), "missing: ");
+    print_list(json_object_get(lease, "missing"), "no lease from ");
     print_list(json_object_get(lease, "silent_links"), "no lease on a link to ");
 }
 
@@ -106,6 +107,12 @@ devices_query(struct mu_tool *tool, json_t **ret_nodes)
 
     if (tool->file) {
         return mu_error_needs_cluster(tool);
+    }
+    if (mu_tool_timeout_ms(tool, MU_MACHINES_DEVICES_MS) < MU_MACHINES_DEVICES_MS) {
+        mu_tool_warn(tool,
+                     "option \"--timeout\" cannot shorten the wait of %d s for the fence "
+                     "devices; set pcmk_status_timeout on a device instead",
+                     MU_MACHINES_DEVICES_MS / 1000);
     }
     code =
         mu_machines_query(tool, &(struct mu_node_query){.type = MU_NODE_QUERY_FENCING}, &machines);
@@ -251,7 +258,7 @@ print_history_entry(const json_t *row)
     print_field_if_set(row, "cause", "  cause: ", "\n");
     print_field_if_set(row, "waiting_for", "  waiting for: ", "\n");
     if (!mu_text_equal_or_null(mu_field_text(row, "reason"), mu_field_text(row, "cause"))) {
-        print_field_if_set(row, "reason", "  reason: ", "\n");
+        print_field_if_set(row, "reason", "  last error: ", "\n");
     }
 }
 

@@ -14,7 +14,7 @@ import {loaded, nodeLink, pager, stateMark, table} from "../core/widgets.js";
 const FAILING_MAX = 5;
 
 const faultOf = way => !way.good ? way.text
-  : [way.lease?.problem, ...way.lease?.missing?.map(text => `missing: ${text}`) ?? [],
+  : [way.lease?.problem, ...way.lease?.missing?.map(text => `no lease from ${text}`) ?? [],
     ...way.lease?.silent_links?.map(text => `no lease on a link to ${text}`) ?? []].filter(Boolean).join("; ");
 
 /* One row for each node and device; the failures first. */
