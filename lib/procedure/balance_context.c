@@ -50,11 +50,9 @@ colocated_resources_join(struct mu_balance_context *cluster, uint32_t dependent,
         cluster->node[dependent] != cluster->node[primary]) {
         return;
     }
-    cluster->kin[mu_union_find_get(cluster->kin, dependent)] =
-        mu_union_find_get(cluster->kin, primary);
+    mu_union_find_join(cluster->kin, dependent, primary);
     if (score >= MU_SCORE_INFINITY) {
-        cluster->lead[mu_union_find_get(cluster->lead, dependent)] =
-            mu_union_find_get(cluster->lead, primary);
+        mu_union_find_join(cluster->lead, dependent, primary);
     }
 }
 
