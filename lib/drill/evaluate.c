@@ -202,8 +202,10 @@ data_evaluate(const struct mu_drill_site *site, const json_t *own, const json_t 
         return (struct outcome){FAILED, "is written on the active node only"};
     }
     if (field_differs(own, active, "names")) {
+        const char *extra = "has extra files, and might lack some that the active node has";
+
         return mu_field_number(own, "files") > mu_field_number(active, "files")
-                   ? (struct outcome){level, "has files that the active node lacks"}
+                   ? (struct outcome){level, extra}
                    : (struct outcome){FAILED, "lacks files that the active node has"};
     }
     if (content_differs(own, active)) {

@@ -467,11 +467,15 @@ overrides_renew(const struct stepping *work)
     struct mu_drill_progress *progress = work->progress;
     const int64_t until_ms = (work->snapshot->now_ms + MU_DRILL_LIFETIME_MS) / 1000 * 1000;
 
+    progress->is_applied = false;
     if (!(overrides_find(work, NULL) & FOUND_FORMER)) {
         progress->former_until_ms = progress->until_ms;
+    } else if (progress->stage == MU_DRILL_RELEASING &&
+               progress->until_ms - work->snapshot->now_ms > MU_DRILL_LIFETIME_MS / 4) {
+        /* Their replacement might be on its way, so the release must recognize both sets. */
+        return MU_DRILL_STEP_STORE;
     }
     progress->until_ms = until_ms > progress->until_ms ? until_ms : progress->until_ms + 1000;
-    progress->is_applied = false;
     return MU_DRILL_STEP_STORE;
 }
 
