@@ -182,13 +182,33 @@ mu_check_preview_admit_score(struct mu_sim *sim, uint32_t node, const char *reso
     return true;
 }
 
+/* A user can report a failure where a resource does not run. If the resource is then removed, a new
+ * plan can omit its stop there, which makes no difference to any client. */
+static bool
+is_removed_and_inactive(const struct mu_sim *sim, const struct mu_disruption *one)
+{
+    const struct mu_sim_agents *agents = &sim->agents;
+    const struct mu_sim_node *node =
+        MU_FIND(each, sim->nodes + 1, sim->options.nodes_count, strcmp(each->name, one->node) == 0);
+
+    if (!node || one->kind != MU_DISRUPTION_STOP || one->primitive != MU_CONFIG_NONE) {
+        return false;
+    }
+    for (uint32_t i = 0; i < agents->names_count; i++) {
+        if (!agents->is_device[i] && strcmp(agents->names[i], one->resource) == 0) {
+            return !agents->instances[node - sim->nodes][i].is_active;
+        }
+    }
+    return false;
+}
+
 static void
 record_entry(struct mu_sim *sim, const char *kind, const struct mu_disruption *one)
 {
     struct entry *entry = find_entry(sim, kind, one->resource, one->node);
 
     entry->previewed++;
-    entry->certain += one->is_possible ? 0 : 1;
+    entry->certain += one->is_possible || is_removed_and_inactive(sim, one) ? 0 : 1;
     entry->conditional += one->condition == MU_DISRUPTION_IF_SAME_SCORES ? 1 : 0;
     mu_sim_story_tell(sim, 0, "preview: %s%s", one->is_possible ? "possibly " : "", entry->text);
 }

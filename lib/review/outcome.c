@@ -338,7 +338,7 @@ is_listed_for_any_node(const mu_disruptions *list, const char *resource)
 
 /* Each new plan can repeat the uncertain demotes of a removed clone. */
 static void
-add_repeated_demotes(struct mu_arena *arena, mu_disruptions *list)
+add_repeated_demotes(struct mu_arena *arena, const struct mu_snapshot *after, mu_disruptions *list)
 {
     const size_t planned = list->count;
 
@@ -347,7 +347,8 @@ add_repeated_demotes(struct mu_arena *arena, mu_disruptions *list)
 
         if (one.kind == MU_DISRUPTION_DEMOTE &&
             (one.is_possible || one.condition != MU_DISRUPTION_ALWAYS) &&
-            one.primitive == MU_CONFIG_NONE && !is_listed_for_any_node(list, one.resource)) {
+            mu_race_has_shared_role(after, one.primitive) &&
+            !is_listed_for_any_node(list, one.resource)) {
             one.condition = one.is_possible ? MU_DISRUPTION_ALWAYS : MU_DISRUPTION_IF_NEW_SCORE;
             one.is_possible = true;
             one.node = NULL;
@@ -372,7 +373,7 @@ mu_outcome_list_disruptions(struct mu_review_outcome *outcome)
     for (uint32_t i = 0; i < chain->count; i++) {
         add_disruptions(outcome->arena, &races, &chain->steps[i], &list);
     }
-    add_repeated_demotes(outcome->arena, &list);
+    add_repeated_demotes(outcome->arena, outcome->after, &list);
     for (uint32_t i = 0; i < outcome->after->config->resources_count; i++) {
         if (races.same_scores.is_undecided[i]) {
             add_possible(outcome, i, MU_DISRUPTION_ALWAYS, &list);

@@ -113,12 +113,19 @@ is_scored_by_monitor(struct mu_arena *arena, const struct mu_plan_step *step,
            is_scored_anywhere(arena, status, action->op.resource);
 }
 
-/* A removed clone has one role on all nodes, so each plan demotes all instances or none. */
+bool
+mu_race_has_shared_role(const struct mu_snapshot *snapshot, uint32_t primitive)
+{
+    return primitive == MU_CONFIG_NONE ||
+           !mu_params_is_promotable(snapshot->config, primitive, snapshot->now_ms);
+}
+
 static bool
-is_shared_demote(const struct mu_plan *plan, const struct mu_action *action)
+is_shared_demote(const struct mu_snapshot *snapshot, const struct mu_plan *plan,
+                 const struct mu_action *action)
 {
     return action->kind == MU_ACTION_RESOURCE && action->task == MU_TASK_DEMOTE &&
-           action->primitive == MU_PLAN_NONE &&
+           mu_race_has_shared_role(snapshot, action->primitive) &&
            MU_ANY(one, plan->actions, plan->actions_count,
                   one != action && one->task == MU_TASK_DEMOTE &&
                       mu_text_equal_or_null(one->op.resource, action->op.resource));
@@ -234,10 +241,10 @@ is_interrupted_by_score(struct mu_arena *arena, const struct mu_plan_step *step)
     const bool has_new_score =
         MU_ANY(one, plan->actions, plan->actions_count, changes_score(arena, step->snapshot, one));
 
-    return MU_ANY(one, plan->actions, plan->actions_count,
-                  is_scored_by_monitor(arena, step, one) ||
-                      (has_new_score && places_resource(one)) ||
-                      (is_shared_demote(plan, one) && changes_other_score(arena, step, one)));
+    return MU_ANY(
+        one, plan->actions, plan->actions_count,
+        is_scored_by_monitor(arena, step, one) || (has_new_score && places_resource(one)) ||
+            (is_shared_demote(step->snapshot, plan, one) && changes_other_score(arena, step, one)));
 }
 
 static bool
@@ -256,7 +263,7 @@ is_interrupted(struct mu_arena *arena, const struct mu_plan_chain *chain,
     return plan != step->plan ||
            MU_ANY(one, plan->actions, plan->actions_count,
                   stops_failed_copy(plan, one) ||
-                      (is_shared_demote(plan, one) &&
+                      (is_shared_demote(step->snapshot, plan, one) &&
                        (event || outlasts_move(config, &overrides, one)))) ||
            MU_ANY(one, plan->actions, plan->actions_count,
                   places_resource(one) && ((event && one != event) ||
@@ -430,7 +437,7 @@ mu_race_is_certain(const struct mu_race *race, const struct mu_plan_step *step,
 {
     const struct mu_plan *plan = step->plan;
 
-    if (is_shared_demote(step->expected, action)) {
+    if (is_shared_demote(step->snapshot, step->expected, action)) {
         return false;
     }
     if (action->primitive == MU_PLAN_NONE || !race->is_undecided[action->primitive] ||

@@ -42,4 +42,8 @@ struct mu_race mu_race_find(struct mu_arena *arena, const struct mu_plan_chain *
 bool mu_race_is_certain(const struct mu_race *race, const struct mu_plan_step *step,
                         const struct mu_action *action);
 
+/* Returns whether 'primitive', which is being demoted, has lost its clone or was removed with it.
+ * It then has one role on all nodes, so each plan demotes all instances or none. */
+bool mu_race_has_shared_role(const struct mu_snapshot *snapshot, uint32_t primitive);
+
 #endif /* MU_REVIEW_RACE_H */
