@@ -17,6 +17,7 @@
 #include "model/config_bundle.h"
 #include "model/device.h"
 #include "model/failure_mark.h"
+#include "model/lookup.h"
 #include "model/params.h"
 #include "model/stateless.h"
 #include "sched/replication.h"
@@ -231,13 +232,75 @@ mu_audit_add_obstacles(struct mu_arena *arena, const struct mu_status *status,
     facts->obstacles_count = (uint32_t)all.count;
 }
 
+static bool
+is_missing_until_timeout(const struct mu_snapshot *snapshot,
+                         const struct mu_status_resource *history)
+{
+    const bool is_missing = history->ops_count > 0 &&
+                            MU_ALL(op, history->ops, history->ops_count,
+                                   op->task == MU_OP_TASK_MONITOR && op->key.interval_ms == 0 &&
+                                       op->rc == MU_RC_NOT_INSTALLED);
+    const uint32_t index =
+        is_missing ? mu_config_find_resource(snapshot->config, history->id) : MU_CONFIG_NONE;
+
+    return index != MU_CONFIG_NONE &&
+           mu_lookup_meta(snapshot->config, index, snapshot->now_ms, "failure-timeout");
+}
+
+static void
+probes_repeat(struct mu_arena *arena, const struct mu_snapshot *snapshot,
+              struct mu_status_node *node)
+{
+    struct mu_status_resource *histories =
+        mu_arena_copy(arena, node->resources, node->resources_count * sizeof(*histories));
+
+    for (uint32_t i = 0; i < node->resources_count; i++) {
+        if (is_missing_until_timeout(snapshot, &histories[i])) {
+            struct mu_status_op *ops =
+                mu_arena_copy(arena, histories[i].ops, histories[i].ops_count * sizeof(*ops));
+
+            for (uint32_t k = 0; k < histories[i].ops_count; k++) {
+                ops[k].last_change_ms = snapshot->now_ms;
+            }
+            histories[i].ops = ops;
+        }
+    }
+    node->resources = histories;
+}
+
+/* A failure-timeout ends the ban of a node that lacks the software, but installs nothing. The next
+ * probe is therefore assumed to fail again. */
+static const struct mu_snapshot *
+missing_software_keep(struct mu_arena *arena, const struct mu_snapshot *snapshot)
+{
+    struct mu_status *status = NULL;
+    struct mu_snapshot *copy = NULL;
+
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        const struct mu_status_node *node = &snapshot->status->nodes[i];
+
+        if (!MU_ANY(one, node->resources, node->resources_count,
+                    is_missing_until_timeout(snapshot, one))) {
+            continue;
+        }
+        if (!status) {
+            copy = mu_arena_copy(arena, snapshot, sizeof(*copy));
+            copy->status = status = mu_arena_copy(arena, snapshot->status, sizeof(*status));
+            status->nodes =
+                mu_arena_copy(arena, status->nodes, status->nodes_count * sizeof(*status->nodes));
+        }
+        probes_repeat(arena, snapshot, &status->nodes[i]);
+    }
+    return copy ? copy : snapshot;
+}
+
 const struct mu_audit *
 mu_audit_make_with(struct mu_arena *arena, const struct mu_snapshot *snapshot,
                    const struct mu_audit_facts *facts)
 {
     struct mu_audit *audit = mu_arena_new(arena, struct mu_audit, 1);
 
-    audit->snapshot = snapshot;
+    audit->snapshot = missing_software_keep(arena, snapshot);
     audit->facts = *facts;
     mu_audit_add_obstacles(arena, snapshot->status, MU_AUDIT_MARKS_FAILED, &audit->facts);
     at_rest(arena, audit);
