@@ -104,9 +104,9 @@ mu_attempt_list(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         } else if (is_deactivation(action)) {
             one->active_count--;
         }
-        if (!one->disruption && mu_converge_is_avoidable(action)) {
-            one->disruption = action;
-            one->call_id = last_call_find(snapshot, action);
+        if (mu_converge_is_avoidable(action)) {
+            one->disruption = one->disruption ? one->disruption : action;
+            one->call_sum += last_call_find(snapshot, action);
         }
     }
     for (uint32_t i = 0; i < plan->before_count; i++) {

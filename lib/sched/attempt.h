@@ -12,8 +12,8 @@ struct mu_attempt {
     uint64_t service; /* Identifies the service; 0 if the plan leaves it alone. */
     uint64_t work;    /* Identifies its actions, their causes, and whatever waits for them. */
     const struct mu_action *disruption; /* The first avoidable one, or null. */
-    int32_t call_id;                    /* It changes when that action has run. */
-    int32_t active_count;               /* A promoted instance counts twice. */
+    int64_t call_sum;     /* It changes when an avoidable one has run, not with their order. */
+    int32_t active_count; /* A promoted instance counts twice. */
 };
 
 /* Returns an entry for each resource. That of a service is at its index in 'ties' (ties.h). */

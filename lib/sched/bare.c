@@ -124,6 +124,7 @@ mu_bare_read(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     mu_failure_read_failcounts(sched);
     mu_failure_read_blocks(sched);
     mu_history_run(sched);
+    mu_fence_keep_replacements(sched);
     mu_flight_read(sched);
     mu_mounted_keep_bases(sched);
     frozen_partition_pin(sched);

@@ -21,7 +21,7 @@ enum {
 struct record {
     uint64_t service;
     uint64_t work;
-    int32_t call_id;
+    int64_t call_sum;
     int32_t active_count;
     uint32_t repeats;
     int64_t since_ms; /* The last repetition. */
@@ -128,10 +128,10 @@ attempt_record(const struct round *round, const struct mu_attempt *attempt)
     const struct mu_snapshot *snapshot = round->snapshot;
     struct mu_damper *damper = round->damper;
     struct record *record = record_get(
-        damper, &(struct record){attempt->service, attempt->work, .call_id = attempt->call_id});
+        damper, &(struct record){attempt->service, attempt->work, .call_sum = attempt->call_sum});
 
     record->active_count = attempt->active_count;
-    if (record->call_id != attempt->call_id && !is_delayed(round, record)) {
+    if (record->call_sum != attempt->call_sum && !is_delayed(round, record)) {
         if (++record->repeats < REPEATS_FREE || !is_best_state(damper, record)) {
             record->delay_ms = 0;
         } else if (record->delay_ms == 0 || record->revision != round->revision) {
@@ -142,7 +142,7 @@ attempt_record(const struct round *round, const struct mu_attempt *attempt)
         record->since_ms = snapshot->now_ms;
         record->revision = round->revision;
     }
-    record->call_id = attempt->call_id;
+    record->call_sum = attempt->call_sum;
     return record;
 }
 

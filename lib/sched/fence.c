@@ -638,3 +638,20 @@ mu_fence_unfence_again(struct mu_sched *sched,
         }
     }
 }
+
+void
+mu_fence_keep_replacements(struct mu_sched *sched)
+{
+    for (size_t i = 0; !(sched->flags & MU_SCHED_BARE) && i < sched->resources.count; i++) {
+        struct mu_sched_resource *one = sched->resources.items[i];
+
+        /* Connections, containers and migrations can also fail without a failed operation. */
+        if (one->has_fence_failure && !one->has_other_failure && !one->is_connection &&
+            one->launched.count == 0 && !one->may_not_migrate && one->running_on.count > 1 &&
+            one->traits->requires < MU_REQUIRES_FENCING &&
+            MU_ANY(node, one->running_on.items, one->running_on.count,
+                   mu_state_is_well(&sched->nodes[*node]))) {
+            one->is_failed = false;
+        }
+    }
+}

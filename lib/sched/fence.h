@@ -39,4 +39,8 @@ void mu_fence_unfence_again(struct mu_sched *sched,
                             const struct mu_sched_resource *device,
                             uint32_t node, const char *why);
 
+/* A resource that does not require fencing is replaced before its failed node is fenced. That
+ * failure must not restart the replacement with every plan. */
+void mu_fence_keep_replacements(struct mu_sched *sched);
+
 #endif /* MU_SCHED_FENCE_H */

@@ -111,7 +111,8 @@ op_pending(struct mu_history *history)
     const struct mu_status_op *op = history->op;
 
     if (op->task == MU_OP_TASK_START) {
-        resource->is_start_pending = true;
+        /* Fencing ends that start. An instance that already runs elsewhere must not repeat it. */
+        resource->is_start_pending |= !history->sched->nodes[history->node].is_unclean;
         mu_history_set_active(resource);
     } else if (op->task == MU_OP_TASK_PROMOTE) {
         resource->role = MU_ROLE_PROMOTED;
@@ -1205,6 +1206,8 @@ active_apply(struct mu_history *history, enum mu_answer answer)
     if (answer != MU_ANSWER_IGNORE) {
         resource->is_failed = true;
         resource->failed_op = history->last_failure;
+        resource->has_fence_failure |= answer == MU_ANSWER_FENCE;
+        resource->has_other_failure |= answer != MU_ANSWER_FENCE;
     }
     if (answer != MU_ANSWER_IGNORE && answer != MU_ANSWER_DEMOTE &&
         answer != MU_ANSWER_BLOCK) {

@@ -372,6 +372,8 @@ struct mu_sched_resource {
     bool is_managed;
     bool is_blocked;
     bool is_failed;
+    bool has_fence_failure; /* It has failed on a node that is fenced for that. */
+    bool has_other_failure;
     bool is_failure_ignored;
     bool is_removed;
     bool is_in_maintenance;
