@@ -128,14 +128,17 @@ is_down(const struct mu_sched_node *node)
 }
 
 /* No start waits for a recurring monitor. Where a promotable clone is known decides which promotion
- * scores count, so its probe is planned again, and flight_act() finds it. */
+ * scores count, so its probe is planned again, and flight_act() finds it. So is that of a bundle's
+ * container, for which the other containers wait. */
 static bool
 replaces_probe(struct mu_sched_resource *resource, const struct mu_status_flight *flight)
 {
     const struct mu_sched_resource *clone = mu_state_clone_of(resource);
+    const bool is_planned_again = (clone && clone->traits->is_promotable) ||
+                                  (resource->bundle && resource->parent == resource->bundle);
 
-    return flight->op.interval_ms == 0 && !(clone && clone->traits->is_promotable &&
-                                            mu_action_verb_of(flight->op.name) == MU_VERB_MONITOR);
+    return flight->op.interval_ms == 0 &&
+           !(is_planned_again && mu_action_verb_of(flight->op.name) == MU_VERB_MONITOR);
 }
 
 /* What starts counts as started; what stops is still there and will go. */
