@@ -50,7 +50,7 @@ REGRESSIONS = (
     211068, 261114, 277435, 284788,  # A replica's instance is banned.
     197340, 198222,  # The bans from all nodes miss a removed node.
     172107, 262159,  # A colocation takes the node after the placement.
-    173109, 402156, 404175,  # A stop has no cause of the usual kinds.
+    157405, 173109, 402156, 404175,  # A stop has no cause of the usual kinds.
     174950,  # An unmanaged member is placed twice.
     175974,  # A ticket makes a remote node unclean.
     197291, 405047,  # Scores change after the placement.
@@ -59,6 +59,7 @@ REGRESSIONS = (
     146059, 146334,  # A restless resource is restrained.
     197679,  # A migration continues without a probe of its target.
     400029, 400200,  # The members of a group are not colocated.
+    10007716,  # The order of the sum matters.
 )
 
 
@@ -88,6 +89,13 @@ def sum_of(reasons, is_promotion, without=()):
     return total
 
 
+def adds_up(score, reasons, is_promotion, without=()):
+    """Finite scores can reach INFINITY in one order but not in another, and "why" lists the reasons of an
+    instance before those that it has inherited. So the list may begin anywhere, unless a reason replaces the sum."""
+    starts = 1 if any(reason["instead"] for reason in reasons) else len(reasons) + 1
+    return any(sum_of(reasons[start:] + reasons[:start], is_promotion, without) == score for start in range(starts))
+
+
 class Case:
     def __init__(self, path):
         self.path = path
@@ -108,9 +116,10 @@ class Case:
 
     def problems(self):
         yield from self.causes()
-        if any(self.explanations()) and self.is_adjusted():
-            self.scores, self.places = {}, {}
-        yield from self.explanations()
+        if any(self.explanations()):
+            if self.is_adjusted():
+                self.scores, self.places = {}, {}
+            yield from self.explanations()
 
     def explanations(self):
         for answer in self.answers:
@@ -144,12 +153,12 @@ class Case:
                 continue # The state of the node decides.
             if node["score"] is not None:
                 total = sum_of(reasons, False)
-                if total != node["score"]:
+                if not adds_up(node["score"], reasons, False):
                     yield (f"{instance} on {name}: reasons for {total}, "
                            f"score {node['score']}")
             printed = self.scores.get(("primitive", instance, name))
             total = sum_of(reasons, False, LATE)
-            if printed is not None and total != printed:
+            if printed is not None and not adds_up(printed, reasons, False, LATE):
                 yield (f"{instance} on {name}: reasons for {total}, "
                        f"printed {printed}")
             for whole in (instance, answer["parent"]):
@@ -165,7 +174,7 @@ class Case:
         for node in answer["nodes"]:
             texts.append(node["not"])
             texts += [reason["text"] for reason in node["reasons"]]
-        for text in filter(None, texts):
+        for text in dict.fromkeys(filter(None, texts)):
             for problem in self.judge(text):
                 yield f"{instance}: {problem}: {text}"
         possible = [node["node"] for node in answer["nodes"]
@@ -182,7 +191,7 @@ class Case:
 
     def judge(self, text):
         for evasion in EVASIONS:
-            if re.search(rf"\b{evasion}\b", text):
+            if evasion in text and re.search(rf"\b{evasion}\b", text):
                 yield f"evades ({evasion})"
         for kind, name in NAMED.findall(text):
             name = re.sub(r":\d+$", "", name.rstrip(":.,"))

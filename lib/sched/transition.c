@@ -24,6 +24,7 @@ struct move {
     bool needs_promote;
     bool is_moving;
     bool may_migrate;
+    bool is_migration_aborted;
 };
 
 static void
@@ -57,6 +58,7 @@ is_multiply_active(struct mu_sched *sched, struct mu_sched_resource *resource,
         resource->migrate_source = MU_STATE_NONE;
         resource->migrate_target = MU_STATE_NONE;
         move->may_migrate = false;
+        move->is_migration_aborted = true;
         if (!is_elsewhere) {
             move->needs_stop = true;
         }
@@ -435,6 +437,11 @@ steps_restart(struct mu_sched *sched, struct mu_sched_resource *resource,
         step_do(sched, resource, step_between(role, next), move,
                 move->needs_stop);
         role = next;
+    }
+    if (move->is_migration_aborted && move->current == resource->assigned) {
+        MU_ACTION_FOREACH (stop, resource, mu_key(MU_VERB_STOP), move->current) {
+            mu_explain_set_cause(sched, stop, "its live migration did not complete");
+        }
     }
     up.current = resource->assigned;
     while (resource->role <= resource->next_role && role != resource->role &&
