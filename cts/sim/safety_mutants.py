@@ -26,6 +26,7 @@ MUTANTS = [
     mutant("inactive_node", "(!node || (node->state != MU_NODE_STATE_ACTIVE &&", "(!node || (false &&"),
     mutant("second_operation", "strcmp(flight->op.resource, action->op.resource) == 0"),
     mutant("no_quorum", "!has_quorum_for(state, action)"),
+    mutant("quorum_lost_before_launch", "!has_quorum_for(state, &action)"),
     mutant("frozen_migration", "mu_state_level(state) >= MU_FEATURE_FROZEN_MIGRATION"),
     mutant("failed_stop", "mu_unproven_find_block(state, 0, action->op.resource)"),
     mutant("active_elsewhere", "hold == MU_HOLD_YES && is_other"),

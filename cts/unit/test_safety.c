@@ -164,6 +164,19 @@ START_TEST(no_quorum)
 }
 END_TEST
 
+START_TEST(quorum_lost_before_launch)
+{
+    expect(begin(), "");
+    state.is_quorate = false;
+    expect(begin(), "refused");
+    configure("no-quorum-policy", "freeze");
+    launch(a, "web", MU_TASK_START);
+    expect(begin(), "refused");
+    record(a, "web", "start");
+    expect(begin(), "");
+}
+END_TEST
+
 START_TEST(frozen_migration)
 {
     configure("no-quorum-policy", "freeze");
@@ -388,6 +401,7 @@ main(void)
     tcase_add_test(tcase, inactive_node);
     tcase_add_test(tcase, second_operation);
     tcase_add_test(tcase, no_quorum);
+    tcase_add_test(tcase, quorum_lost_before_launch);
     tcase_add_test(tcase, frozen_migration);
     tcase_add_test(tcase, failed_stop);
     tcase_add_test(tcase, active_elsewhere);

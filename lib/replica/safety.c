@@ -366,6 +366,7 @@ has_quorum_for(const struct mu_state *state,
                const struct mu_state_action *action)
 {
     const struct mu_state_node *node;
+    const struct mu_state_history *row;
 
     if (state->is_quorate || mu_safety_is_provisional(state)) {
         return true;
@@ -382,10 +383,11 @@ has_quorum_for(const struct mu_state *state,
             mu_state_level(state) >= MU_FEATURE_FROZEN_MIGRATION) {
             return false;
         }
-        /* Recovery in place of what was here already. */
+        /* Recovery in place of what was here already. The pending operation does not count. */
         node = mu_state_find_node(state, action->node_id);
-        return node &&
-               mu_safety_hold(state, node, action->op.resource) == MU_HOLD_YES;
+        row = node ? mu_evidence_find_last_op(state, node->id, action->op.resource) : NULL;
+        return node && (is_arriving(state, node, action->op.resource, row) ||
+                        (row && mu_evidence_get_activity(state, row) == MU_HOLD_YES));
     case MU_QUORUM_STOP:
     case MU_QUORUM_DEMOTE:
     case MU_QUORUM_FENCE:
@@ -865,6 +867,10 @@ mu_safety_may_begin(const struct mu_state *state, const struct mu_pending_op *fl
                                            .node_id = flight->node_id};
     struct mu_errbuf err;
 
+    if ((flight->task == MU_TASK_START || flight->task == MU_TASK_PROMOTE) &&
+        !has_quorum_for(state, &action)) {
+        return false;
+    }
     if (!state->config ||
         (state->config->options.fencing_enabled &&
          (flight->task != MU_TASK_START ||

@@ -51,8 +51,8 @@ bool mu_safety_may_release(const struct mu_state *state,
                            const struct mu_state_action *action,
                            struct mu_errbuf *err);
 
-/* Returns whether what was released may still begin. Without fencing, a node that was
- * taken for dead then may be back by now, with all that it runs. */
+/* Returns whether what was released may still begin. Quorum may have been lost since. Without
+ * fencing, a node that was taken for dead then may be back by now, with all that it runs. */
 bool mu_safety_may_begin(const struct mu_state *state,
                          const struct mu_pending_op *flight);
 
