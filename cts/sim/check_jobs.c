@@ -19,6 +19,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "cts/sim/sim.h"
 #include "cts/sim/sim_wide.h"
@@ -264,6 +265,12 @@ are_plans_equal(const struct mu_plan *a, const struct mu_plan *b)
     return true;
 }
 
+static bool
+is_update_run(const struct mu_update *update, const struct mu_job_run *run)
+{
+    return MU_ANY(node, update->nodes, update->nodes_count, node->job == run->job);
+}
+
 void
 mu_check_jobs_plan(struct mu_sim *sim, uint32_t node)
 {
@@ -277,6 +284,15 @@ mu_check_jobs_plan(struct mu_sim *sim, uint32_t node)
     without.jobs.procedures = state->jobs.procedures; /* A drill keeps a fenced node in standby. */
     without.job_entries_count = 0;
     mu_arena_reset(scratch);
+    /* The node of a failed update is a last resort only after the update's command has ended. */
+    without.jobs.runs = mu_arena_new(scratch, struct mu_job_run, state->jobs.runs_count + 1);
+    for (uint32_t i = 0; i < state->jobs.runs_count; i++) {
+        const struct mu_job_run *run = &state->jobs.runs[i];
+
+        if (is_update_run(&state->jobs.update, run)) {
+            without.jobs.runs[without.jobs.runs_count++] = *run;
+        }
+    }
     for (unsigned i = 0; i < 2; i++) {
         const struct mu_snapshot *snapshot = mu_state_make_snapshot(
             i ? &without : state, node, mu_sim_node_wall_ms(sim, node), scratch);

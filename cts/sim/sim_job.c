@@ -459,8 +459,8 @@ mu_sim_job_stop(struct mu_sim *sim, uint32_t node, uint64_t number)
     struct mu_sim_job_run *run = run_find(sim, number);
 
     mu_sim_story_tell(sim, node, "run %" PRIu64 " is to stop", number);
-    /* Only an executor stops what it has not started. The record keeps it from starting later. */
-    if (!run && node >= MU_SIM_REMOTE_FIRST) {
+    /* An inherited run might never have started. The record keeps it from starting later. */
+    if (!run) {
         run = run_add(sim, (struct mu_sim_job_run){.number = number, .node = node, .resource = ""});
     }
     if (run) {

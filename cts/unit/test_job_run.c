@@ -274,6 +274,23 @@ START_TEST(leaves_nothing_behind_a_command_that_ended)
 }
 END_TEST
 
+START_TEST(stops_without_adoption_before_exit)
+{
+    struct mu_job_order order = order_make(
+        9, "trap 'echo x >>ended; exit' TERM; echo x >>began; while :; do sleep 0.01; done");
+
+    mu_job_run_start(runner, &order);
+    mu_stage_run(&stage, 100);
+    wait_for_lines("began", 1);
+    mu_job_runner_free(runner);
+    runner_make();
+    mu_job_run_stop(runner, 9);
+    mu_job_runner_free(runner);
+    runner_make();
+    wait_for_lines("ended", 1);
+}
+END_TEST
+
 START_TEST(ends_when_it_is_asked_to)
 {
     struct mu_job_order order =
@@ -746,6 +763,7 @@ main(void)
     tcase_add_test(tcase, ends_all_of_it_at_its_limit);
     tcase_add_test(tcase, leaves_nothing_behind_a_command_that_ended);
     tcase_add_test(tcase, ends_when_it_is_asked_to);
+    tcase_add_test(tcase, stops_without_adoption_before_exit);
     tcase_add_loop_test(tcase, leaves_nothing_when_its_supervisor_is_killed, 0, 2);
     tcase_add_loop_test(tcase, runs_a_script_with_its_arguments, 0, 3);
     tcase_add_test(tcase, reuses_a_supervisor_within_a_job_only);

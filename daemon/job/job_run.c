@@ -299,6 +299,12 @@ mu_job_run_stop(struct mu_job_runner *runner, uint64_t number)
         } else if (is_adopted(run)) {
             mu_exec_process_signal(&run->adopted, SIGTERM);
         } else {
+            struct mu_job_record_header header;
+            const pid_t pid = mu_job_directory_read_run_state(runner->folder, number, &header);
+
+            if (pid > 0) {
+                supervisor_adopt(run, pid); /* The daemon might exit before the poll. */
+            }
             poll_schedule(run, 0);
         }
     }

@@ -131,7 +131,12 @@ mu_jobs_stop_for_resource(struct mu_core *core, uint32_t node_id, const char *re
 void
 mu_jobs_stop_all(struct mu_core *core)
 {
-    mu_runs_stop(core, local_runs_get(core), core->jobs.runs.last_started);
+    struct mu_runs *runs = local_runs_get(core);
+
+    /* An earlier daemon might have started runs that this one could not adopt yet. */
+    mu_runs_stop(core, runs,
+                 runs->first_fresh > runs->last_started ? runs->first_fresh - 1
+                                                        : runs->last_started);
 }
 
 void

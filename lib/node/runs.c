@@ -95,6 +95,15 @@ run_stop(struct mu_core *core, struct mu_runs *runs, uint64_t number)
     }
 }
 
+/* If such a run has never started, a stop would lose it. If it has, no retry can overlap it. */
+static bool
+is_unadopted_once(const struct mu_core *core, const struct mu_runs *runs,
+                  const struct mu_job_run *run)
+{
+    return is_local_node(core, runs) && run->number > runs->last_started &&
+           mu_job_table_find(&core->state.jobs, run->job)->is_once;
+}
+
 bool
 mu_runs_is_exempt_from_stop(const struct mu_core *core, uint64_t number)
 {
@@ -109,9 +118,12 @@ void
 mu_runs_stop(struct mu_core *core, struct mu_runs *runs, uint64_t last)
 {
     for (size_t i = 0; i < runs->numbers.count && runs->numbers.items[i] <= last; i++) {
-        if (mu_job_table_find_run(&core->state.jobs, runs->numbers.items[i]) &&
-            !mu_runs_is_exempt_from_stop(core, runs->numbers.items[i])) {
-            run_stop(core, runs, runs->numbers.items[i]);
+        const struct mu_job_run *run =
+            mu_job_table_find_run(&core->state.jobs, runs->numbers.items[i]);
+
+        if (run && !is_unadopted_once(core, runs, run) &&
+            !mu_runs_is_exempt_from_stop(core, run->number)) {
+            run_stop(core, runs, run->number);
         }
     }
 }
@@ -123,8 +135,11 @@ mu_runs_stop_for_resource(struct mu_core *core, struct mu_runs *runs, const char
 {
     const struct mu_config *config = core->state.config;
     const struct mu_jobs *jobs = &core->state.jobs;
-    /* A former executor might have started the runs that this one has not started yet. */
-    size_t inherited = is_local_node(core, runs) ? 0 : runs->numbers.count;
+    /* A former daemon or executor might have started the runs that this one has not started yet. */
+    size_t inherited = is_local_node(core, runs)
+                           ? MU_LOWER_BOUND(number, runs->numbers.items, runs->numbers.count,
+                                            *number < runs->first_fresh)
+                           : runs->numbers.count;
     uint32_t at = config && runs->bindings.count + inherited > 0
                       ? mu_state_find_primitive(config, resource)
                       : MU_CONFIG_NONE;
@@ -142,7 +157,8 @@ mu_runs_stop_for_resource(struct mu_core *core, struct mu_runs *runs, const char
         for (size_t i = 0; i < inherited; i++) {
             const struct mu_job_run *run = mu_job_table_find_run(jobs, runs->numbers.items[i]);
 
-            if (strcmp(mu_job_table_find(jobs, run->job)->resource, id) == 0) {
+            if (run && !is_unadopted_once(core, runs, run) &&
+                strcmp(mu_job_table_find(jobs, run->job)->resource, id) == 0) {
                 run_stop(core, runs, run->number);
             }
         }
@@ -275,10 +291,12 @@ mu_runs_start_and_stop(struct mu_core *core, struct mu_runs *runs)
 {
     const struct mu_jobs *jobs = &core->state.jobs;
     uint64_t last_started = runs->last_started;
-    /* A node whose loss is about to be stored must not begin what others will. */
+    /* A node whose loss is about to be stored must not begin what others will. A view that cannot
+     * store changes might have missed that loss, if the node was idle and so survived it. */
     bool may_begin = runs->numbers.count > 0 &&
                      runs->numbers.items[runs->numbers.count - 1] > last_started &&
                      !core->execution.is_fenced && core->state.is_quorate &&
+                     mu_apply_may_complete(&core->state) &&
                      !mu_job_context_has_entry(&core->state, MU_JOB_ENTRY_LOST, runs->node_id);
     struct mu_job_prefetch prefetch =
         may_begin ? prefetched_runs_find(core, runs) : (struct mu_job_prefetch){0};
