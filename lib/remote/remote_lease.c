@@ -274,19 +274,27 @@ mu_remote_lease_on_watchdog_event(struct mu_remote *remote, const struct mu_remo
     }
 }
 
+/* An empty node gives up the last quarter of its lease. Work that arrived then could get the node
+ * reset before the next grant. */
+static int64_t
+expiry_ms(const struct mu_remote_memory *memory)
+{
+    return memory->lease_end_ms - (memory->is_holding ? 0 : memory->terms.lease_ms / 4);
+}
+
 void
 mu_remote_lease_check_expiry(struct mu_remote *remote)
 {
     const struct mu_remote_memory *memory = &remote->lease.memory;
 
-    if (!is_armed(remote) || remote->now.ms < memory->lease_end_ms) {
+    if (!is_armed(remote) || remote->now.ms < expiry_ms(memory)) {
         return;
     }
     if (memory->is_holding) {
         reset_node(remote, "no cluster node with quorum has renewed the lease of this remote node");
         return;
     }
-    /* The cluster might count the node as fenced now, so work that is delayed on the link must
+    /* The cluster might soon count the node as fenced, so work that is delayed on the link must
      * not start. */
     mu_remote_disconnect(remote);
     disarm(remote);
@@ -333,7 +341,7 @@ struct mu_instant
 mu_remote_lease_deadline(const struct mu_remote *remote)
 {
     const struct mu_remote_lease *lease = &remote->lease;
-    struct mu_instant end = {.ms = lease->memory.lease_end_ms};
+    struct mu_instant end = {.ms = expiry_ms(&lease->memory)};
 
     if (!is_armed(remote)) {
         return MU_INSTANT_NEVER;
