@@ -318,7 +318,12 @@ START_TEST(other_claims_are_refused_with_a_remedy)
     request = take_make(11);
     request.node = "r2";
     ck_assert_ptr_nonnull(strstr(take(request), "already connected as node \"r1\""));
+    ck_assert(!frames[MU_LINK_REFUSED].is_in_use);
     ck_assert_ptr_nonnull(strstr(take(take_make(9)), "newer connection"));
+    ck_assert(frames[MU_LINK_REFUSED].is_in_use);
+    request = take_make(9);
+    request.version_max = MU_LINK_VERSION_IN_USE - 1;
+    ck_assert(take(request) && !frames[MU_LINK_REFUSED].is_in_use);
     ck_assert(mu_remote_is_connected(remote));
     pass(60000);
     ck_assert_ptr_null(take(take_make(9)));

@@ -195,7 +195,7 @@ mu_connection_on_attempt_failed(struct mu_core *core, struct mu_core_link *link)
                           (struct mu_op_result){.end = link->cause == MU_LINK_CAUSE_SILENT
                                                            ? MU_OP_END_TIMEOUT
                                                            : MU_OP_END_EXITED,
-                                                .rc = 1,
+                                                .rc = link->is_in_use ? MU_REMOTES_RC_IN_USE : 1,
                                                 .exec_ms = core->now.ms - link->began.ms,
                                                 .reason = link->reason});
     }

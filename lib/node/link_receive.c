@@ -279,6 +279,7 @@ frame_receive(struct mu_core *core, struct mu_core_link *link, struct mu_span by
     if (is_taking && frame.type == MU_LINK_WELCOME) {
         on_welcome(core, link, &frame.welcome);
     } else if (is_taking && frame.type == MU_LINK_REFUSED) {
+        link->is_in_use |= frame.is_in_use;
         mu_links_mark_lost(core, link, MU_LINK_CAUSE_CLOSED, frame.text);
     } else if (link->phase < MU_LINK_PHASE_WELCOMED || !frame_dispatch(core, link, &frame)) {
         close_for_violation(core, link,

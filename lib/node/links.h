@@ -60,6 +60,7 @@ struct mu_core_link {
     struct mu_instant limit;
     uint32_t extensions_count; /* Of the limit, since the newest frame. */
     bool is_accepted;          /* The machine has accepted the TCP connection of this try. */
+    bool is_in_use;            /* The node has refused a try because of a newer link. */
     uint64_t stop_op_id;       /* A stop of the connection that waits for the node's jobs; or 0. */
     char params_digest[MU_CORE_DIGEST_SIZE]; /* Of the connection, for the result. */
 

@@ -225,6 +225,9 @@ frame_visit(struct mu_archive *archive, struct mu_link_frame *frame)
     case MU_LINK_REFUSED:
     case MU_LINK_NEWS:
         text_visit(archive, &frame->text, (size_t)4 * MU_CHANGE_TEXT_SIZE_MAX);
+        if (frame->type == MU_LINK_REFUSED && mu_archive_more(archive, frame->is_in_use)) {
+            mu_archive_bool(archive, &frame->is_in_use);
+        }
         break;
     case MU_LINK_KILL:
     case MU_LINK_LEAVE:

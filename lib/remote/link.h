@@ -19,7 +19,7 @@
 #include "model/exec_request.h"
 
 enum {
-    MU_LINK_VERSION = 2,          /* The newest that this release supports. */
+    MU_LINK_VERSION = 3,          /* The newest that this release supports. */
     MU_LINK_VERSION_MIN = 1,      /* The oldest. */
     MU_LINK_VERSION_WATCHDOG = 2, /* A BEAT can describe the watchdog. */
     /* From this version on, a request can have an open timeout. */
@@ -28,6 +28,7 @@ enum {
     MU_LINK_VERSION_ADDRESSES = 2,    /* The node monitors the links of addresses. */
     MU_LINK_VERSION_MACHINE_ID = 2,   /* A WELCOME can identify the machine. */
     MU_LINK_VERSION_JOB_KINDS = 2,    /* An order can be of a wide job or a map. */
+    MU_LINK_VERSION_IN_USE = 3,       /* A REFUSED can report a newer link. */
     MU_LINK_PORT = 3121,
     MU_LINK_SIZE_MAX = 4 << 20,        /* From an executor. */
     MU_LINK_REMOTE_SIZE_MAX = 1 << 20, /* From a remote daemon. */
@@ -132,6 +133,7 @@ struct mu_link_done {
 
 struct mu_link_frame {
     enum mu_link_frame_type type;
+    bool is_in_use;  /* REFUSED: this cluster has recently used a newer link. */
     uint64_t number; /* DO, KILL, DONE, ASK, ANSWER. */
     union {
         struct mu_link_take take;

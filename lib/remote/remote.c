@@ -160,9 +160,12 @@ pending_link_add(struct mu_remote *remote, const struct mu_remote_link *link)
 }
 
 static void
-pending_link_refuse(struct mu_remote *remote, struct mu_remote_caller *caller, const char *why)
+pending_link_refuse(struct mu_remote *remote, struct mu_remote_caller *caller, const char *why,
+                    bool is_in_use)
 {
-    frame_send(remote, caller->id, &(struct mu_link_frame){.type = MU_LINK_REFUSED, .text = why});
+    frame_send(
+        remote, caller->id,
+        &(struct mu_link_frame){.type = MU_LINK_REFUSED, .is_in_use = is_in_use, .text = why});
     if (remote->refusal_logged.ms == 0 ||
         remote->now.ms - remote->refusal_logged.ms >= REFUSAL_LOG_MS) {
         remote->refusal_logged = remote->now;
@@ -174,7 +177,7 @@ pending_link_refuse(struct mu_remote *remote, struct mu_remote_caller *caller, c
 
 /* Returns why 'take' is refused, or null. */
 static const char *
-takeover_validate(struct mu_remote *remote, const struct mu_link_take *take)
+takeover_validate(struct mu_remote *remote, const struct mu_link_take *take, bool *ret_is_in_use)
 {
     const struct mu_remote_holder *holder = &remote->holder;
     struct mu_arena *arena = &remote->scratch;
@@ -205,6 +208,7 @@ takeover_validate(struct mu_remote *remote, const struct mu_link_take *take)
                             holder->node, take->node);
     }
     if (is_held && mu_link_compare_age(take->link, holder->link) < 0) {
+        *ret_is_in_use = !holder->is_released && take->version_max >= MU_LINK_VERSION_IN_USE;
         return mu_text_make(arena,
                             "cluster node \"%s\" has made a newer connection, which takes "
                             "precedence until it has been silent for %lld s",
@@ -257,12 +261,13 @@ pending_link_receive(struct mu_remote *remote, struct mu_remote_caller *caller,
 {
     struct mu_link_frame frame;
     const char *why = "the first frame is not a valid TAKE; check that the peer is musterd";
+    bool is_in_use = false;
 
     if (mu_link_frame_decode(&remote->scratch, bytes, &frame) && frame.type == MU_LINK_TAKE) {
-        why = takeover_validate(remote, &frame.take);
+        why = takeover_validate(remote, &frame.take, &is_in_use);
     }
     if (why) {
-        pending_link_refuse(remote, caller, why);
+        pending_link_refuse(remote, caller, why, is_in_use);
     } else {
         takeover_accept(remote, caller, &frame.take);
     }

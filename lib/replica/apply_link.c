@@ -645,6 +645,10 @@ mu_apply_link_result(struct mu_apply *apply, const struct mu_pending_op *pending
         node->remote.failure = mu_state_text(apply->state, loss.reason);
         return false;
     }
+    if (result->rc == MU_REMOTES_RC_IN_USE && mu_remotes_was_down(node) &&
+        mu_state_level(apply->state) >= MU_FEATURE_REMOTE_IN_USE) {
+        node->has_run = true;
+    }
     failed_attempt_handle(apply, node, pending, &loss);
     return true;
 }

@@ -15,6 +15,8 @@ enum {
     MU_REMOTES_RETRY_MS = 10000,
     /* After this time without a link, no ordering blocks the connection of a node with work. */
     MU_REMOTES_OVERDUE_MS = 20000,
+    /* The exit code of a connection that the node has refused because of a newer one. */
+    MU_REMOTES_RC_IN_USE = 100,
     /* Fencing never pauses for fewer unreachable nodes, unless one of two voters is alone and
      * reaches none. */
     MU_REMOTES_PAUSE_COUNT_MIN = 5,
@@ -77,7 +79,8 @@ bool mu_remotes_is_connection(const struct mu_state *state, const struct mu_agen
 bool mu_remotes_runs_nothing(const struct mu_state *state, const struct mu_state_node *node);
 
 /* Returns whether the remote 'node' was down, but another partition might have used it since. One
- * attempt to connect decides: if that fails, the node is down again without fencing. */
+ * attempt to connect decides: if that fails, the node is down again without fencing, unless it
+ * reports that it is in use. */
 bool mu_remotes_was_down(const struct mu_state_node *node);
 
 /* Returns whether the remote 'node' might run a resource that no plan would stop. */
