@@ -450,6 +450,16 @@ has_work(const struct mu_state *state)
                                         !mu_remotes_is_retrying_connection(state, action->op.resource)));
 }
 
+/* Without fencing, a half never decides that a guest is lost. If no plan restarts its container,
+ * nothing happens until the host returns or is confirmed to be off. */
+static bool
+is_stranded_guest(const struct mu_state *state, const struct mu_state_node *node)
+{
+    return node->is_remote && node->remote.kind != MU_REMOTE_KIND_REMOTE &&
+           node->remote.retry_ms == 0 && state->config && !state->config->options.fencing_enabled &&
+           state->is_quorate && !mu_remotes_has_sole_quorum(state);
+}
+
 bool
 mu_core_is_idle(const struct mu_core *core)
 {
@@ -469,6 +479,7 @@ mu_core_is_idle(const struct mu_core *core)
         if (state->nodes[i].state == MU_NODE_STATE_PENDING ||
             (state->nodes[i].state == MU_NODE_STATE_LOST_GRACE &&
              !mu_state_is_left_alone(&state->nodes[i]) &&
+             !is_stranded_guest(state, &state->nodes[i]) &&
              !mu_gather_runs_outdated_daemon(core, state->nodes[i].id))) {
             return false;
         }
