@@ -51,7 +51,8 @@ tend(struct mu_sim *sim, uint32_t node)
     }
 }
 
-/* A cleanup of all nodes keeps the block on a node that is down; the operator has to name it. */
+/* A cleanup of all nodes keeps the block on a node that is down; the operator has to name it. A
+ * cleanup in the losing half of a split is lost, and has to be repeated. */
 static void
 blocks_clean_up(struct mu_sim *sim, const struct mu_state *state)
 {
@@ -59,7 +60,7 @@ blocks_clean_up(struct mu_sim *sim, const struct mu_state *state)
         const struct mu_state_node *node =
             mu_state_find_node(state, state->unproven.blocks[i].node_id);
 
-        if (node && node->state == MU_NODE_STATE_DOWN) {
+        if (node && (node->state == MU_NODE_STATE_DOWN || node->state == MU_NODE_STATE_ACTIVE)) {
             struct mu_event event = {
                 .request = {.type = MU_REQUEST_CLEANUP,
                             .node = mu_arena_strdup(&sim->world.arena, node->name)}};

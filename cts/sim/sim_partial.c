@@ -7,6 +7,7 @@
 #include "base/array.h"
 #include "cts/sim/sim.h"
 #include "replica/feature.h"
+#include "replica/removed.h"
 #include "replica/state.h"
 
 static const char *const names[MU_SIM_PARTIALS_MAX] = {"x0", "x1", "x2"};
@@ -164,6 +165,19 @@ find_site(const struct mu_sim *sim, const char *resource)
     return NULL;
 }
 
+/* A forced start can lose every revision with the resource; see force-lost-params.txt. */
+static bool
+is_definition_lost(struct mu_sim *sim, uint32_t node, const struct mu_exec_request *effect)
+{
+    const struct mu_state *state = mu_core_get_state(sim->nodes[node].core);
+
+    return sim->survivor.is_forced &&
+           MU_ANY(one, state->removed, state->removed_count,
+                  strcmp(one->resource, effect->op.resource) == 0 &&
+                      strcmp(one->type, effect->type) == 0) &&
+           !mu_removed_read_config(&sim->checks.scratch, state, effect->op.resource, NULL);
+}
+
 enum mu_sim_presence
 mu_sim_partial_exec(struct mu_sim *sim, uint32_t node, const struct mu_exec_request *effect)
 {
@@ -178,7 +192,7 @@ mu_sim_partial_exec(struct mu_sim *sim, uint32_t node, const struct mu_exec_requ
         mu_sim_fail(sim, "S9: n%" PRIu32 " runs %s of %s, where its discovery is off", node,
                     effect->op.name, effect->op.resource);
     }
-    if (effect->params_count == 0) {
+    if (effect->params_count == 0 && !is_definition_lost(sim, node, effect)) {
         mu_sim_fail(sim, "S9: n%" PRIu32 " runs %s of %s without its parameters", node,
                     effect->op.name, effect->op.resource);
     }

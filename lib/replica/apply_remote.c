@@ -17,6 +17,7 @@
 #include "replica/removed.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
+#include "replica/unproven.h"
 #include "ring/remote_lease.h"
 
 static const int64_t WATCHDOG_MS_MAX = 3600000;
@@ -263,12 +264,14 @@ node_set_unknown(struct mu_state *state, struct mu_state_node *node)
     node->remote.retry_ms = 0;
 }
 
+/* A blocked resource might still run there, so the node stays until a user has vouched for it. */
 static bool
 is_obsolete(const struct mu_state *state, const struct mu_state_node *node)
 {
     return node->is_remote &&
            (mu_state_level(state) < MU_FEATURE_RULES_0_3 ||
-            (node->state == MU_NODE_STATE_DOWN && !mu_remotes_find_config(state, node)));
+            (node->state == MU_NODE_STATE_DOWN && !mu_remotes_find_config(state, node) &&
+             !mu_unproven_has_block_on(state, node->id)));
 }
 
 static void

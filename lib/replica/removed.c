@@ -12,6 +12,7 @@
 #include "replica/former_agent.h"
 #include "replica/remotes.h"
 #include "replica/safety.h"
+#include "replica/unproven.h"
 #include "sched/plan_limit.h"
 #include "sched/sched.h"
 #include "wire/delta.h"
@@ -379,7 +380,8 @@ is_unstopped(const struct mu_state *state, const struct mu_state_removed *remove
         const struct mu_state_node *node =
             mu_state_find_node(state, mu_state_remote_id(removed->resource));
 
-        return node && node->is_remote && node->state != MU_NODE_STATE_DOWN;
+        return node && node->is_remote &&
+               (node->state != MU_NODE_STATE_DOWN || mu_unproven_has_block_on(state, node->id));
     }
     if (mu_removed_is_former_agent(state, removed)) {
         return true; /* Until mu_former_agent_drop_stopped(). */
@@ -660,6 +662,50 @@ mu_removed_list_unstopped(struct mu_arena *arena, const struct mu_state *state, 
     return list;
 }
 
+static bool
+is_defined_in(const struct mu_config *config, const struct mu_state_removed *removed)
+{
+    const struct mu_agent_spec agent = mu_removed_get_agent(removed);
+
+    return mu_state_find_primitive(config, removed->resource) != MU_CONFIG_NONE &&
+           !mu_evidence_is_other_agent(config, removed->resource, &agent);
+}
+
+static void
+defined_drop(const struct mu_config *config, struct mu_removed *list)
+{
+    MU_KEEP_IF(one, list->items, list->count, !is_defined_in(config, one));
+}
+
+/* A full disk stores the list, but not the revisions that have the parameters. */
+static void
+lost_definitions_mark(struct mu_state *state, struct mu_arena *scratch)
+{
+    const struct mu_revisions *log = &state->revisions;
+    size_t budget = MU_EARLIER_SIZE_MAX + state->config_xml.size; /* As for the stop itself. */
+    struct mu_removed lost = {
+        mu_arena_copy(scratch, state->removed, state->removed_count * sizeof(*state->removed)),
+        state->removed_count};
+
+    for (uint32_t i = log->count; i > 1 && lost.count > 0; i--) {
+        const struct mu_config *config;
+
+        if (!was_revision_applied(&log->items[i - 2])) {
+            continue;
+        }
+        config = mu_earlier_read(scratch, state, &log->items[i - 2], &budget);
+        if (!config) {
+            break;
+        }
+        defined_drop(config, &lost);
+    }
+    for (uint32_t i = 0; i < lost.count; i++) {
+        if (!mu_removed_is_connection(state, &lost.items[i])) {
+            mu_unproven_add_removed(state, &lost.items[i]);
+        }
+    }
+}
+
 void
 mu_removed_load(struct mu_state *state, struct mu_arena *scratch)
 {
@@ -701,6 +747,9 @@ mu_removed_load(struct mu_state *state, struct mu_arena *scratch)
         list = sum;
     }
     list_store(state, &list);
+    if (state->removed_index > state->config_index) {
+        lost_definitions_mark(state, scratch);
+    }
     state->removed_index = state->config_index;
 }
 

@@ -976,6 +976,16 @@ mu_state_epoch_forced(uint64_t epoch, int64_t wall_ms)
 }
 
 uint64_t
+mu_state_epoch_carry(uint64_t epoch)
+{
+    const uint64_t missed_views = 300; /* For the history that the new generation replaces. */
+
+    return mu_state_epoch_generation(epoch) == 0
+               ? 0
+               : (epoch % GENERATION_STEP / EPOCH_STEP + missed_views) * EPOCH_STEP;
+}
+
+uint64_t
 mu_state_epoch_of_few(uint64_t epoch)
 {
     return epoch % EPOCH_STEP == EPOCH_STEP - 1 ? epoch : epoch + 1;

@@ -344,6 +344,7 @@ struct mu_state_removed {
 struct mu_state_new_agent {
     uint64_t key;     /* A digest of the primitive's id and the agent's name. */
     int64_t store_ms; /* Cluster time from which the disks keep it; 0: they do. */
+    uint32_t promoted_id; /* The node where it has started and promoted, or 0. Not on disk. */
 };
 
 /* A stop that has failed. */
@@ -838,6 +839,9 @@ uint64_t mu_state_epoch_of_few(uint64_t epoch);
 /* Forced operation starts a new generation of epochs. Its number is the wall clock in
  * seconds, so that of two nodes that were forced separately the later one wins. */
 uint64_t mu_state_epoch_forced(uint64_t epoch, int64_t wall_ms);
+
+/* Returns what to add to that epoch, so that its shortened form also exceeds that of 'epoch'. */
+uint64_t mu_state_epoch_carry(uint64_t epoch);
 uint64_t mu_state_epoch_generation(uint64_t epoch);
 /* Maps a forced epoch to 29 bits. The order is kept if views last 8 s on average. */
 uint64_t mu_state_epoch_shorten(uint64_t epoch);

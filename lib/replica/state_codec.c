@@ -644,6 +644,9 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     visit_additions_0_4(archive, state, is_own);
     if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_UNPROVEN)) {
         mu_unproven_visit(archive, &state->unproven);
+        for (uint32_t i = 0; i < state->unproven.agents_count; i++) {
+            mu_archive_u32(archive, &state->unproven.agents[i].promoted_id);
+        }
     }
     if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_PAUSE)) {
         mu_archive_u32(archive, &state->pause_ms);

@@ -183,6 +183,13 @@ block_clean_up(struct mu_apply *apply, const struct mu_state_block *block)
 }
 
 bool
+mu_unproven_has_block_on(const struct mu_state *state, uint32_t node_id)
+{
+    return MU_ANY(block, state->unproven.blocks, state->unproven.blocks_count,
+                  block->node_id == node_id);
+}
+
+bool
 mu_unproven_unblock(struct mu_state *state, uint32_t node_id, const char *resource)
 {
     const uint32_t count = state->unproven.blocks_count;
@@ -280,7 +287,8 @@ has_own_recovery(struct mu_apply *apply, const struct mu_state_history *stop)
 
 /* Returns whether the agent has started what 'stop' stops, and no monitor has contradicted it. */
 static bool
-follows_good_start(const struct mu_state *state, const struct mu_state_history *stop)
+follows_good_start(const struct mu_state *state, const struct mu_state_history *stop,
+                   bool has_started)
 {
     const struct mu_state_history key = {
         .node_id = stop->node_id, .op.resource = stop->op.resource, .slot = MU_SLOT_FAILURE};
@@ -288,8 +296,14 @@ follows_good_start(const struct mu_state *state, const struct mu_state_history *
     const struct mu_state_history *last =
         mu_evidence_find_last_op(state, stop->node_id, stop->op.resource);
 
-    return last && mu_text_equal(last->op.name, "start") && !mu_evidence_is_failure(last) &&
-           (!failure || failure->call_id < last->call_id);
+    if (!last || mu_evidence_is_failure(last)) {
+        return false;
+    }
+    if (mu_text_equal(last->op.name, "start")) {
+        return !failure || failure->call_id < last->call_id;
+    }
+    /* These replace the record of the start, so any failure might have followed it. */
+    return has_started && !failure && mu_names_is_among(last->op.name, "promote demote");
 }
 
 /* A health check runs only after the agent has reported success. */
@@ -390,6 +404,16 @@ key_add(struct mu_state *state, uint64_t key)
     }
 }
 
+void
+mu_unproven_add_removed(struct mu_state *state, const struct mu_state_removed *removed)
+{
+    const uint64_t key = key_make(removed->resource, mu_removed_get_agent(removed));
+
+    key_add(state, key);
+    key_find(&state->unproven, key)->store_ms = 0;
+    state->unproven.serial++;
+}
+
 static void
 key_remove(struct mu_state_unproven *list, uint64_t key)
 {
@@ -428,6 +452,19 @@ proof_reconsider(struct mu_apply *apply, const struct mu_state_history *entry)
     }
 }
 
+/* A probe replaces the node's history, so what it finds was not started by this agent. */
+static void
+promotion_track(const struct mu_state *state, struct mu_state_new_agent *agent,
+                const struct mu_state_history *entry)
+{
+    if (mu_text_equal(entry->op.name, "promote") && follows_good_start(state, entry, false)) {
+        agent->promoted_id = entry->node_id;
+    } else if (agent->promoted_id == entry->node_id && entry->op.interval_ms == 0 &&
+               mu_text_equal(entry->op.name, "monitor")) {
+        agent->promoted_id = 0;
+    }
+}
+
 void
 mu_unproven_on_result(struct mu_apply *apply, struct mu_state_history *entry)
 {
@@ -445,7 +482,11 @@ mu_unproven_on_result(struct mu_apply *apply, struct mu_state_history *entry)
     }
     proof_reconsider(apply, entry);
     agent = agent_find(state, resource, entry->agent);
-    if (!agent || !is_failed_stop(entry) || follows_good_start(state, entry) ||
+    if (agent) {
+        promotion_track(state, agent, entry);
+    }
+    if (!agent || !is_failed_stop(entry) ||
+        follows_good_start(state, entry, agent->promoted_id == entry->node_id) ||
         follows_long_run(state, entry)) {
         return;
     }
@@ -496,8 +537,8 @@ awaits_monitor(const struct mu_state *state, const struct mu_state_history *entr
     const struct mu_config_resource *primitive =
         index == MU_CONFIG_NONE ? NULL : &state->config->resources[index];
 
-    if (primitive && mu_text_equal(entry->op.name, "promote")) {
-        return !is_packaged(entry) && has_promoted_monitor(state, primitive);
+    if (mu_text_equal(entry->op.name, "promote")) {
+        return !is_packaged(entry) && (!primitive || has_promoted_monitor(state, primitive));
     }
     return primitive && mu_text_equal(entry->op.name, "start") &&
            MU_ANY(op, primitive->ops, primitive->ops_count, op->interval_ms > 0 && !op->is_off);

@@ -10,8 +10,9 @@
  * The block outlives the history of a node that leaves, because a failed start might have left
  * something there. For other operations, the scheduler ignores on-fail=fence.
  *
- * Invariants: only what is known to be new, or to outlast a fencing, is listed, so whatever loses
- * the list restores the fencing. Each block belongs to a configured, unproven primitive. */
+ * Invariants: only what is known to be new, to outlast a fencing, or to have lost its parameters is
+ * listed, so whatever loses the list restores the fencing. Each block belongs to a configured,
+ * unproven primitive. */
 
 #include "replica/apply.h"
 #include "replica/removed.h"
@@ -19,6 +20,9 @@
 /* Lists the primitives that a new configuration adds to 'former'. Call it before the removed
  * primitives are recorded, and mu_unproven_retry_changed() afterwards. */
 void mu_unproven_add_new(struct mu_apply *apply, const struct mu_removed *former);
+
+/* Lists a removed primitive whose parameters are lost. Its stop would fail after each fencing. */
+void mu_unproven_add_removed(struct mu_state *state, const struct mu_state_removed *removed);
 
 /* Ends the blocks of resources that were removed, or have got other parameters or another agent. */
 void mu_unproven_retry_changed(struct mu_apply *apply);
@@ -43,6 +47,8 @@ void mu_unproven_on_view(struct mu_state *state);
 /* Returns the block of the history id 'resource' on a node (0: on any node), or null. */
 const struct mu_state_block *mu_unproven_find_block(const struct mu_state *state, uint32_t node_id,
                                                     const char *resource);
+
+bool mu_unproven_has_block_on(const struct mu_state *state, uint32_t node_id);
 
 /* Ends the blocks on a node of all that belongs to the configured 'resource' (empty: all), and
  * deletes their history there. */
