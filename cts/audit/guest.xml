@@ -62,9 +62,8 @@ Resources go down if
       on n2, location db-where forbids it: #uname is n2, not g2
       on n3, location db-where forbids it: #uname is n3, not g2
     vm2: no node can run it
-      on g1, location vm2-where forbids it: #uname is g1, not n1 and
-        connections, fence devices and guests' containers cannot run on a remote
-        node
+      on g1, location vm2-where forbids it: #uname is g1, not n1 and this type
+        of resource cannot run on a remote node
       on n2, location vm2-where forbids it: #uname is n2, not n1
       on n3, location vm2-where forbids it: #uname is n3, not n1
   node n1 is put in standby: 2 down, 1 moved
@@ -74,9 +73,8 @@ Resources go down if
       on n2, location db-where forbids it: #uname is n2, not g2
       on n3, location db-where forbids it: #uname is n3, not g2
     vm2: no node can run it
-      on g1, location vm2-where forbids it: #uname is g1, not n1 and
-        connections, fence devices and guests' containers cannot run on a remote
-        node
+      on g1, location vm2-where forbids it: #uname is g1, not n1 and this type
+        of resource cannot run on a remote node
       on n2, location vm2-where forbids it: #uname is n2, not n1
       on n3, location vm2-where forbids it: #uname is n3, not n1
   resource vm2 fails on its current node: 2 down
@@ -87,9 +85,8 @@ Resources go down if
       on n2, location db-where forbids it: #uname is n2, not g2
       1 more node is not listed
     vm2: no node can run it
-      on g1, location vm2-where forbids it: #uname is g1, not n1 and
-        connections, fence devices and guests' containers cannot run on a remote
-        node
+      on g1, location vm2-where forbids it: #uname is g1, not n1 and this type
+        of resource cannot run on a remote node
       on n1, its fail count (INFINITY) has reached migration-threshold
       on n2, location vm2-where forbids it: #uname is n2, not n1
       on n3, location vm2-where forbids it: #uname is n3, not n1

@@ -97,7 +97,7 @@ class Previews(LabTest):
 
     def test_a_requested_fencing_is_not_blamed_on_the_connection(self):
         self.assertRegex(self.preview("node", "fence", "remote1"),
-                         r"fence \(reboot\) +remote1 +a user or program asked for it")
+                         r"fence \(reboot\) +remote1 +a user or program requested the fencing")
 
     def test_a_fenced_node_is_not_expected_back(self):
         shown = self.preview("node", "fence", "remote1")

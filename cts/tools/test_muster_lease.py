@@ -33,7 +33,8 @@ class Lease(OnFile):
         self.assertEqual(self.findings(), [])
         self.load("lease-unarmed")
         self.assertEqual(self.findings(), [
-            ("high", ["n2"], "self-fencing of the node is unavailable: it is not armed: no watchdog")])
+            ("high", ["n2"],
+             "if the node fails, the cluster cannot rely on self-fencing: it is not armed: no watchdog")])
         self.load("lease-witness-gone")
         self.assertIn(("medium", "witness 192.0.2.9", "grants no lease to n1, n2: no answer"),
                       self.findings())

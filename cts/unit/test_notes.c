@@ -215,7 +215,7 @@ START_TEST(a_fencing_note_has_its_attempt_and_only_the_first_has_the_cause)
     fence.cause = "fencing was requested";
     ck_assert_str_eq(text_of(look(2101, false), "text"),
                      "fencing of node2 (reboot) with device ipmi: started; cause: a user or "
-                     "program asked for it");
+                     "program requested the fencing");
     fence.state = MU_FENCE_PAUSING;
     fence.attempt = 2;
     fence.reason = "no light";

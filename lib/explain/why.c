@@ -941,8 +941,8 @@ move_text(const struct mu_why *why, uint32_t instance)
     const char *not_there;
 
     if (about->current == MU_PLAN_NONE) {
-        return mu_text_make(why->arena, "is placed on %s because %s", to,
-                            because);
+        return mu_text_make(why->arena, "%s placed on %s because %s",
+                            about->blocked ? "would be" : "is", to, because);
     }
     if (about->active_count > 1 && about->choice == MU_CHOICE_KEPT) {
         return mu_text_make(why->arena, "is active on %u nodes and recovery is blocked: %s",
@@ -964,7 +964,8 @@ move_text(const struct mu_why *why, uint32_t instance)
                             about->choice == MU_CHOICE_KEPT ? "stays" : "runs", to, because);
     }
     not_there = not_there_text(why, instance, about->current);
-    return mu_text_make(why->arena, "moves from %s to %s because %s",
+    return mu_text_make(why->arena, "%s from %s to %s because %s",
+                        about->blocked ? "would move" : "moves",
                         node_name(why, about->current), to,
                         not_there ? not_there : because);
 }
@@ -1206,7 +1207,7 @@ mu_why_instance(const struct mu_why *why, uint32_t instance)
                             mu_why_everywhere(why, instance));
     }
     if (about->node == MU_PLAN_NONE && about->outcome != MU_PLAN_NONE) {
-        return mu_text_make(why->arena, "cannot be stopped on %s now, but must stop: %s",
+        return mu_text_make(why->arena, "is due to stop, but the cluster cannot stop it on %s now: %s",
                             node_name(why, about->outcome), nowhere_text(why, instance));
     }
     if (about->node == MU_PLAN_NONE) {

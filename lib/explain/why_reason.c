@@ -731,12 +731,12 @@ state_text(const struct mu_why *why, const struct mu_plan_reason *reason)
             "it was active on more than one node and multiple-active is "
             "stop_only",
         [MU_REASON_MEMBERS_ONLY] =
-            "connections, fence devices and guests' containers cannot run on a remote node",
+            "this type of resource cannot run on a remote node",
         [MU_REASON_FAILBACK] = "it ran there before the cluster update",
         [MU_REASON_PREREQUISITE] = "that node is ordered to start after it",
         [MU_REASON_RECONNECT] = "the remote node is unreachable; waiting to retry the connection",
         [MU_REASON_LEAVING] = "its remote node is shutting down",
-        [MU_REASON_AVOIDED] = "its last connection to the remote node failed",
+        [MU_REASON_AVOIDED] = "this node has just failed to reach the remote node",
     };
 
     if (reason->kind == MU_REASON_UNMANAGED) {

@@ -225,12 +225,9 @@ mu_links_mark_unresponsive(struct mu_core *core, struct mu_core_link *link)
             "machine, and restart muster-remoted if it hangs");
         return;
     }
-    mu_links_mark_lost(
-        core, link, MU_LINK_CAUSE_SILENT,
-        mu_text_make(
-            &core->scratch,
-            "no answer within %d s; check the machine, the network and muster-remoted on it",
-            (int)(mu_links_silence_ms(core, link) / 1000)));
+    mu_links_mark_lost(core, link, MU_LINK_CAUSE_SILENT,
+                       mu_text_make(&core->scratch, "no answer within %d s",
+                                    (int)(mu_links_silence_ms(core, link) / 1000)));
 }
 
 static bool

@@ -39,7 +39,7 @@ static const struct mu_pair REVISION_PHRASES[] = {
 /* How the causes of fencings and the results of jobs start. */
 static const struct mu_pair OPENINGS[] = {
     {"its daemon is no longer there", "its musterd is no longer running"},
-    {"fencing was requested", "a user or program asked for it"},
+    {"fencing was requested", "a user or program requested the fencing"},
     {"its daemon is unexpectedly down", "its musterd stopped unexpectedly"},
     {"it is not known how far it has joined", "its join state is unknown"},
     {"the process that watches it was killed", "its supervisor process was killed"},

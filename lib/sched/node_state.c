@@ -16,7 +16,7 @@ static const char *const CAUSES[] = {
     [MU_UNCLEAN_UNSEEN] = "it has not joined since the cluster started",
     [MU_UNCLEAN_LOST] = "it left the cluster unexpectedly",
     [MU_UNCLEAN_NO_DAEMON] = "its musterd is no longer running",
-    [MU_UNCLEAN_REQUESTED] = "a user or program asked for it",
+    [MU_UNCLEAN_REQUESTED] = "a user or program requested the fencing",
     [MU_UNCLEAN_NO_QUORUM] = "its partition does not have quorum",
     [MU_UNCLEAN_UNREACHABLE] = "its connection cannot be restored",
 };

@@ -77,7 +77,7 @@ explain_interruption(const struct mu_loss *loss)
         return make_cause("pause", "the machine or its Corosync was paused");
     }
     if (was_isolated) {
-        return make_cause("network", "network loss (the node kept running without its peers)");
+        return make_cause("network", "network loss (the node was running when it lost its peers)");
     }
     return is_before_loss(loss, MU_SYMPTOM_SILENCE)
                ? make_cause("network", "network loss, or Corosync hung (the node kept running, but "

@@ -1010,7 +1010,7 @@ note_plan(struct pass *pass)
     for (unsigned task = 0; task < MU_TASK_PSEUDO; task++) {
         if (counts[task] > 0) {
             mu_text_buffer_add(&text, "%s%" PRIu32 " %s",
-                               is_first ? "scheduled " : ", ", counts[task],
+                               is_first ? "scheduled operations: " : ", ", counts[task],
                                mu_plan_task_name((enum mu_task)task));
             is_first = false;
         }
@@ -1117,8 +1117,9 @@ compare_outlook(struct pass *pass)
                        before->text);
         if (strcmp(now->text, before->text) == 0) {
             mu_text_format(text, sizeof(text),
-                           "the cluster still %s, but has less redundancy than before",
-                           now->text);
+                           "the cluster still %s; more %s would now cause an outage by failing",
+                           now->text,
+                           now->lost_nodes > before->lost_nodes ? "nodes" : "pairs of nodes");
         }
         link = link_make(&pass->history->trigger, "o%" PRIu64,
                          pass->history->numbers + 1);

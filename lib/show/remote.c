@@ -68,7 +68,7 @@ mu_show_remote_reason(const struct mu_status_context *context, const struct mu_s
     }
     return !entry                          ? "it has no connection resource"
            : is_disabled(context, entry)   ? "its connection is disabled"
-           : node->was_fenced              ? "fenced or confirmed off"
+           : node->was_fenced              ? "it has not reconnected"
            : node->remote.has_shut_down    ? "shut down cleanly"
            : connection_failure_text(node) ? "cannot connect"
                                            : "not connected";
@@ -140,7 +140,7 @@ describe_unclean_recovery(const struct mu_status_context *context, const struct 
     }
     return is_paused && !node->remote.is_released
                ? "fencing is paused, so its resources are not recovered"
-               : "its resources are recovered when it is fenced or confirmed off";
+               : "its resources are recovered when it is fenced, or when you confirm that it is off";
 }
 
 const char **

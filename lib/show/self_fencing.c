@@ -198,7 +198,8 @@ mu_self_fencing_check_node(const struct mu_leases *leases, uint32_t node, bool i
         hazard.message = "not armed, because no other node is online to take over";
         hazard.remedies.advice = "the node is armed when enough nodes have joined";
     } else if (fault) {
-        hazard.message = mu_text_make(arena, "self-fencing of the node is unavailable: %s", fault);
+        hazard.message = mu_text_make(
+            arena, "if the node fails, the cluster cannot rely on self-fencing: %s", fault);
         hazard.remedies.advice = lease_problem_advice(leases, node, is_fenceable);
     } else {
         const struct mu_leases_advice advice = mu_leases_advise_on_watchdog(

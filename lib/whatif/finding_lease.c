@@ -27,7 +27,7 @@ node_check(const struct mu_leases *leases, uint32_t node, struct mu_diagnostics 
                            ? "until the cause is fixed, only a fence device can fence the node"
                            : "until the cause is fixed, its resources are not recovered if it "
                              "fails",
-                       "self-fencing of the node is unavailable: %s", fault);
+                       "if the node fails, the cluster cannot rely on self-fencing: %s", fault);
     }
 }
 

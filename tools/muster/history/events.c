@@ -106,11 +106,12 @@ write_timelines(const struct mu_tool *tool, const json_t *list)
             const json_t *ms = json_object_get(one, steps[j].name);
 
             if (json_is_integer(ms)) {
-                mu_output_format("%s %s %lld ms", tool->is_ascii ? " ->" : " →", steps[j].words,
+                mu_output_format("%s %s after %lld ms", tool->is_ascii ? " ->" : " →", steps[j].words,
                                  (long long)json_integer_value(ms));
             }
         }
-        (void)putchar('\n');
+        mu_output_line(json_is_integer(json_object_get(one, "settled_after_ms"))
+                           ? "" : " (the recovery has not finished, or its end was not recorded)");
         write_fence_cause(one);
     }
 }

@@ -419,9 +419,10 @@ write_actions(struct answer *answer, uint32_t instance, json_t *object)
                     ? "the resource moves" /* The sentence above tells why. */
                     : one->cause;
         root = mu_why_first_line(&answer->tool->arena, &cause);
+        root = one->in_flight ? NULL : root; /* Its cause says only that it is in progress. */
         mu_text_buffer_add(
             &answer->text, "  %s: %s on %s%s%s\n",
-            one->in_flight ? "now" : "next", mu_plan_word(one->task, one->op.name),
+            one->in_flight ? "in progress" : "next", mu_plan_word(one->task, one->op.name),
             node_name(answer, one->node), root ? ", because " : "", root ? root : "");
         write_steps(answer, cause);
         if (wait) {
