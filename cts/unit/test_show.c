@@ -813,7 +813,7 @@ START_TEST(lost_node_comes_first_with_what_is_waited_for)
     one = json_array_get(json_object_get(answer, "problems"), 0);
     ck_assert_str_eq(text_of(one, "what"), "node3");
     ck_assert_str_eq(text_of(one, "next"),
-                     "its resources are recovered when it is fenced or confirmed off");
+                     "its resources are recovered when it is fenced, or when you confirm that it is off");
     one = find(json_object_get(answer, "nodes"), "name", "node3");
     ck_assert_str_eq(text_of(one, "state"), "unclean");
     json_decref(answer);
@@ -1255,6 +1255,24 @@ START_TEST(an_unseen_node_is_shown_with_the_time_until_it_is_fenced)
         strstr(problem_field("node2", "next"), "will be fenced unless it joins within 7 s"));
     state.time_ms = MU_STATE_UNSEEN_GRACE_MS;
     ck_assert_ptr_nonnull(strstr(problem_field("node2", "next"), "must be fenced"));
+    nodes[1].is_doubted = true;
+    ck_assert_ptr_nonnull(strstr(problem_field("node2", "next"), "muster node clearstate node2"));
+}
+END_TEST
+
+START_TEST(a_start_that_waits_for_a_doubted_node_is_an_outage)
+{
+    place("web", NULL, MU_PLAN_NONE, 0, NULL);
+    sight.is_idle = false;
+    nodes[1].state = MU_NODE_STATE_UNKNOWN;
+    for (int is_doubted = 0; is_doubted < 2; is_doubted++) {
+        json_t *answer;
+
+        nodes[1].is_doubted = is_doubted;
+        answer = mu_show_status(&sight, &arena);
+        ck_assert_str_eq(text_of(answer, "health"), is_doubted ? "outage" : "degraded");
+        json_decref(answer);
+    }
 }
 END_TEST
 
@@ -1509,6 +1527,7 @@ main(void)
     tcase_add_test(tcase, lost_node_comes_first_with_what_is_waited_for);
     tcase_add_test(tcase, a_daemon_that_is_too_old_is_named);
     tcase_add_test(tcase, a_node_that_refuses_an_old_cluster_gives_the_upgrade_path);
+    tcase_add_test(tcase, a_start_that_waits_for_a_doubted_node_is_an_outage);
     tcase_add_test(tcase, without_quorum_it_is_an_outage);
     tcase_add_test(tcase, an_exit_reason_is_not_repeated);
     tcase_add_loop_test(tcase, rooms_are_ok_only_if_either_half_can_take_over, 0, 6);

@@ -202,9 +202,11 @@ mu_force_start(struct mu_core *core, const struct mu_request *event)
     }
     quorum_unblock(core);
     force_enqueue(core, *event, absent_node_ids_join(core))->obstacle =
-        "cannot force a start: Corosync did not grant quorum; see the log of "
-        "musterd and "
-        "\"corosync-quorumtool -s\"";
+        core->membership.is_quorate
+            ? "cannot force a start: this node has not been admitted to the cluster; for the cause, "
+              "run \"muster status\" on each running node"
+            : "cannot force a start: Corosync did not grant quorum; see the log of musterd and "
+              "\"corosync-quorumtool -s\"";
 }
 
 void

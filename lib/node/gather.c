@@ -234,6 +234,21 @@ is_pair(const struct mu_core *core)
     return core->nodelist_count == 2;
 }
 
+/* A half that has regained quorum counts epochs without promising them. Only the promises of its
+ * nodes show whether 'disk' has written in an epoch that the half has missed. */
+static bool
+has_missed_epoch(const struct mu_core *core, const struct mu_body_hello *disk,
+                 const struct mu_body_hello *hot)
+{
+    return hot->is_outvoted && hellos_level(core) >= MU_FEATURE_SILENT_QUORUM &&
+           disk->durable_epoch > hot->promised_epoch &&
+           mu_state_epoch_generation(disk->durable_epoch) ==
+               mu_state_epoch_generation(hot->state_epoch) &&
+           !MU_ANY(one, core->membership.hellos, core->membership.hellos_count,
+                   &one->body != disk && one->body.is_hot &&
+                       one->body.promised_epoch >= disk->durable_epoch);
+}
+
 /* Whether a disk knows of a configuration that may have been acknowledged and
  * that the state 'hot' lacks. The number of one in force tells: no two of them
  * have the same. That of a proposal does not: in a newer epoch another one may
@@ -246,18 +261,21 @@ disk_is_newer(const struct mu_core *core, const struct mu_body_hello *disk,
     uint64_t known = mu_state_epoch_known(is_unpromised ? hot->promised_epoch : hot->state_epoch);
     uint64_t index = hot->state_index & ~MU_HELLO_PROPOSED;
     bool is_proposed = hot->state_index != index;
+    bool is_running = (hot->state_view & MU_HELLO_NO_QUORUM) == 0 &&
+                      !(is_unpromised && hellos_level(core) >= MU_FEATURE_SILENT_QUORUM);
 
     if (disk->durable_index <= index - (is_proposed ? 1 : 0)) {
         return false;
     }
     /* A running cluster does not take over what a node stored while it was forced. */
-    if ((hot->state_view & MU_HELLO_NO_QUORUM) == 0 &&
+    if (is_running &&
         mu_state_epoch_generation(disk->durable_epoch) >
             mu_state_epoch_generation(hot->state_epoch)) {
         return false;
     }
     return disk->durable_epoch > hot->state_epoch ||
-           (disk->durable_epoch >= known && disk->durable_index > index);
+           (disk->durable_index > index &&
+            (disk->durable_epoch >= known || has_missed_epoch(core, disk, hot)));
 }
 
 static bool
@@ -478,7 +496,8 @@ view_first_send(struct mu_core *core, struct choice choice)
                      ? mu_state_epoch_after(epoch_max + COLD_EPOCHS)
                      : mu_gather_next_epoch(core, epoch_max, view.members_count);
     if (view.is_quorate && is_anybody_forced(core) && !is_newest_here(core)) {
-        view.epoch = mu_state_epoch_forced(view.epoch, core->wall_ms);
+        view.epoch =
+            mu_state_epoch_forced(view.epoch, core->wall_ms) + mu_state_epoch_carry(view.epoch);
     }
     mu_view_announce(core, &view);
 }
@@ -668,11 +687,13 @@ mu_gather_is_overtaken(const struct mu_core *core)
     const struct mu_body_hello own = {.state_epoch = state->epoch,
                                       .promised_epoch = core->storage.promised_epoch,
                                       .state_view = state->is_quorate ? 0 : MU_HELLO_NO_QUORUM,
+                                      .is_outvoted = core->membership.is_outvoted,
                                       .state_index = state_index(state)};
     bool is_leading = state->is_quorate && !are_few(core, state->members_count);
 
+    /* A half that cannot store changes might lack those of the other half. */
     if (core->phase != MU_CORE_ACTIVE || !core->membership.is_quorate ||
-        (is_leading && (!is_pair(core) || mu_apply_may_complete(state)))) {
+        (is_leading && mu_apply_may_complete(state))) {
         return false;
     }
     for (uint32_t i = 0; i < core->membership.hellos_count; i++) {

@@ -68,6 +68,7 @@ struct mu_core_membership {
     struct mu_instant synced_due; /* When to confirm the state transfer; 0: confirmed. */
     bool is_hot;                  /* The state is what the group had agreed on. */
     bool was_away;                /* From the group, since the newest view of that state. */
+    bool has_lease_lapsed;        /* Since the state last had quorum. */
     bool is_outvoted;             /* It had no quorum since it was last complete. */
     bool is_waiting_logged;       /* "Waiting for nodes" was logged once. */
 

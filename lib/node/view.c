@@ -353,19 +353,20 @@ doubted_nodes_list(struct mu_core *core, struct mu_body_view *view)
 {
     const struct mu_body_hello *hello = view->is_cold ? NULL : missed_promise_find(core, view);
 
-    /* The epochs of a forced start belong to another history, and cannot be ordered with these. */
+    /* The epochs of a forced start belong to another history, and cannot be ordered with these.
+     * They only uphold the doubts that this state already has. */
+    const bool is_foreign = hello && mu_state_epoch_generation(hello->promised_epoch) !=
+            mu_state_epoch_generation(core->state.complete_epoch);
+
     if (!hello || core->state.complete_epoch == 0 ||
-        mu_state_epoch_generation(hello->promised_epoch) !=
-            mu_state_epoch_generation(core->state.complete_epoch) ||
-        MU_ANY(member, view->members, view->members_count,
-               member->feature_level < MU_FEATURE_MISSED_BOOT)) {
+        !mu_doubt_has_level(view, MU_FEATURE_MISSED_BOOT)) {
         return;
     }
     for (uint32_t i = 0; i < hello->nodelist_count && i < MU_MEMBERS_COUNT_MAX; i++) {
         const struct mu_state_node *node = mu_state_find_node(&core->state, hello->nodelist[i].id);
 
         if ((hello->live_nodes[i / 64] >> i % 64 & 1) != 0 && node &&
-            mu_doubt_is_recorded_down(node) &&
+            (is_foreign ? node->is_doubted : mu_doubt_is_recorded_down(node)) &&
             !mu_doubt_is_exempt(node, !core->state.is_quorate || view->was_away) &&
             !mu_state_find_member(&core->state, node->id)) {
             view->doubted_nodes[view->doubted_nodes_count++] = node->id;
@@ -373,18 +374,31 @@ doubted_nodes_list(struct mu_core *core, struct mu_body_view *view)
     }
 }
 
+/* The lease can return before the ring does, so a lapse is remembered. A node that
+ * held resources would have been reset. */
+static bool
+may_have_been_fenced(const struct mu_core *core)
+{
+    return core->membership.has_lease_lapsed ||
+           (!core->arming.was_holding && mu_arming_may_have_been_fenced(core));
+}
+
 static void
 view_send(struct mu_core *core, struct mu_body_view *view)
 {
-    view->doubted_nodes = mu_arena_new(&core->scratch, uint32_t, MU_MEMBERS_COUNT_MAX);
-    doubted_nodes_list(core, view);
-    view->was_away |= view->doubted_nodes_count > 0 || has_joiner_of_missed_epoch(core, view);
     view->source_id = core->node_id;
     view->wall_ms = mu_coordination_wall_ms(core);
     view->nodelist = core->nodelist;
     view->nodelist_count = core->nodelist_count;
     view->ring_nodes = core->membership.ring_nodes;
     view->ring_nodes_count = core->membership.ring_nodes_count;
+    view->doubted_nodes = mu_arena_new(&core->scratch, uint32_t, MU_MEMBERS_COUNT_MAX + 1);
+    doubted_nodes_list(core, view);
+    if (may_have_been_fenced(core) &&
+        mu_doubt_is_quorum_silent(&core->state, view, !core->state.is_quorate || view->was_away)) {
+        view->doubted_nodes[view->doubted_nodes_count++] = core->node_id;
+    }
+    view->was_away |= view->doubted_nodes_count > 0 || has_joiner_of_missed_epoch(core, view);
     (void)mu_outbox_send(
         core, MU_MSG_VIEW, MU_LANE_VIEW,
         mu_body_encode(&core->scratch, mu_body_view, view));
@@ -1129,6 +1143,7 @@ is_objection_owed(const struct mu_core *core)
 void
 mu_view_consider(struct mu_core *core)
 {
+    core->membership.has_lease_lapsed = !core->state.is_quorate && may_have_been_fenced(core);
     core->membership.is_outvoted = core->membership.is_hot && !core->state.is_complete &&
                         (core->membership.is_outvoted || !core->state.is_quorate);
     if (mu_instant_is_due(join_deadline(core), core->now)) {

@@ -7,6 +7,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "replica/apply_link.h"
+#include "replica/doubt.h"
 #include "replica/failure_record.h"
 #include "replica/fence.h"
 #include "replica/former_agent.h"
@@ -198,6 +199,7 @@ tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
         if (MU_ANY(id, body->outdated, body->outdated_count, *id == node->id)) {
             await_outdated_node(apply, node);
         }
+        mu_doubt_release_leaving(apply, node);
         if (mu_state_is_left_alone(node) &&
             !mu_safety_is_left_alone(state, node)) {
             node->grace_until_ms = state->time_ms + mu_grace_daemon_ms(state);

@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "doc/doc.h"
 #include "replica/apply.h"
+#include "replica/doubt.h"
 #include "replica/unproven.h"
 
 bool
@@ -155,12 +156,14 @@ mu_apply_force(struct mu_apply *apply, const struct mu_body_request *body, struc
                                     .message = mu_arena_strdup(apply->scratch, body->message)};
     if (!mu_apply_may_complete(state)) {
         state->is_forced = true;
-        mu_apply_epoch_begin(state, mu_state_epoch_forced(state->epoch, state->wall_ms));
-        mu_apply_ask_members(state, true);
+        mu_doubt_begin_generation(state, state->wall_ms);
         mu_apply_trace(apply, MU_TRACE_WARNING, MU_TOPIC_VIEW, NULL,
                        "forced start: %u of %u nodes now accept configuration "
                        "changes without a majority",
                        state->members_count, mu_state_count_voters(state));
+    } else if (apply->has_forced_start && !state->is_forced &&
+               state->members_count < mu_state_majority(state)) {
+        mu_doubt_on_confirmation(apply, state->wall_ms);
     }
     mu_errbuf_set(err, "the cluster runs on %u of %u nodes%s", state->members_count,
                   mu_state_count_voters(state), confirmed.length ? confirmed.data : "");

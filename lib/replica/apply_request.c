@@ -11,6 +11,7 @@
 #include "acl/acl.h"
 #include "model/failcount.h"
 #include "replica/apply.h"
+#include "replica/doubt.h"
 #include "replica/drained_role.h"
 #include "replica/failure_record.h"
 #include "replica/fence.h"
@@ -561,6 +562,7 @@ mu_apply_confirm(struct mu_apply *apply, struct mu_state_node *node, const char 
     struct mu_state *state = apply->state;
     const char *how = mu_text_make(apply->scratch, "%s confirmed that it is down",
                                    *user ? user : "an operator");
+    const bool could_complete = mu_apply_may_complete(state);
 
     node->is_confirmed_off =
         !node->is_remote && mu_state_level(apply->state) >= MU_FEATURE_CONFIRMED_OFF;
@@ -575,6 +577,9 @@ mu_apply_confirm(struct mu_apply *apply, struct mu_state_node *node, const char 
         mu_apply_node_state(apply, node, MU_NODE_STATE_DOWN, how);
         node->was_fenced = true;
         mu_apply_completeness(apply);
+    }
+    if (!could_complete) {
+        mu_doubt_on_confirmation(apply, state->wall_ms);
     }
     mu_apply_touch(apply);
 }

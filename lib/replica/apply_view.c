@@ -347,6 +347,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     uint64_t epoch_before = state->epoch;
     bool is_new_epoch = view->epoch != state->epoch;
     bool was_quorate = state->is_quorate;
+    bool could_complete = was_quorate && mu_apply_may_complete(state);
     bool was_paused = mu_remotes_count_unreachable(state).is_paused;
 
     state->position++;
@@ -400,6 +401,9 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     downgrade_to_level(apply);
     proposal_interrupt(state, view, level_before);
     mu_apply_ask_members(state, is_new_epoch);
+    if (!could_complete) {
+        mu_doubt_resume_confirmation(apply);
+    }
     mu_fence_reassign(apply);
     mu_apply_completeness(apply);
     view_trace(apply, view);

@@ -144,7 +144,7 @@ attempt_pause(struct mu_apply *apply, struct mu_state_fence *fence)
     fence->due_ms = apply->state->time_ms +
                     pause_ms;
     mu_apply_trace(apply, MU_TRACE_ERROR, MU_TOPIC_FENCE, &about,
-                   "cannot fence node \"%s\": %s; retrying in %lld s",
+                   "cannot fence node \"%s\": %s; retrying within %lld s",
                    about.node, fence->reason, (long long)(pause_ms / 1000));
 }
 
@@ -291,6 +291,20 @@ executor_choose(const struct mu_state *state,
     }
     before = (uint64_t)fence->rounds * tries_max(state, step, arena);
     return candidates[(before + fence->tries) % count];
+}
+
+bool
+mu_fence_has_unfencing_device(const struct mu_state *state)
+{
+    for (uint32_t k = 0; state->config && k < state->config->devices_count; k++) {
+        const uint32_t i = state->config->devices[k];
+        const struct mu_params_context device = device_of(state, i);
+
+        if (mu_device_is_enabled(state->config, i) && mu_device_unfences(&device)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Every device that cuts the target off has to let it in: all are one level. */
@@ -917,7 +931,7 @@ lease_end(struct mu_apply *apply, struct mu_state_fence *fence,
         mu_apply_add(apply, MU_OUTCOME_CANCEL)->op_id = fence->op_id;
         fence->executor_id = apply->sender_id;
     }
-    fence_succeed(apply, fence, "its lease has expired");
+    fence_succeed(apply, fence, "its lease has expired, so it has reset itself or runs nothing");
     fence = mu_state_get_fence(state, op_id); /* The plan might have started another. */
     if (is_shooting && fence) {
         fence->lease_due_ms = state->time_ms + OVERTAKEN_MS;

@@ -56,6 +56,9 @@ bool mu_fence_is_cancellable(const struct mu_state *state, const struct mu_state
  * the life that is over. */
 void mu_fence_end_unfencing(struct mu_apply *apply, uint32_t target_id);
 
+/* Returns whether an enabled device cuts nodes off from the storage, and so leaves them running. */
+bool mu_fence_has_unfencing_device(const struct mu_state *state);
+
 /* Tells whether any fencing has not ended yet. */
 bool mu_fence_any_pending(const struct mu_state *state);
 

@@ -7,6 +7,7 @@
 #include "base/panic.h"
 #include "model/failcount.h"
 #include "replica/apply_link.h"
+#include "replica/doubt.h"
 #include "replica/drained_role.h"
 #include "replica/evidence.h"
 #include "replica/failure_record.h"
@@ -247,7 +248,8 @@ limit_find(const struct mu_state *state, const struct mu_state_action *action)
     uint32_t node_limit = node && node->is_remote ? 2 * node->remote.processors : 8;
     struct load load;
 
-    if (action->kind == MU_ACTION_FENCE && mu_grace_rejoin_ms(state, node) > 0) {
+    if (action->kind == MU_ACTION_FENCE &&
+        (mu_grace_rejoin_ms(state, node) > 0 || mu_doubt_defers_fencing(state, node))) {
         return LIMIT_BUSY;
     }
     if (action->kind != MU_ACTION_RESOURCE || action->task == MU_TASK_CANCEL ||

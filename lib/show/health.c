@@ -7,16 +7,18 @@
 #include "model/failure_mark.h"
 #include "model/health_check.h"
 #include "model/names.h"
+#include "replica/doubt.h"
 #include "sched/replication.h"
 #include "show/history_index.h"
 #include "whatif/wanted.h"
 
-/* Returns whether a pending fencing has failed with every device. */
+/* Returns whether a pending fencing has failed with every device, or waits for a user. */
 static bool
 is_fencing_stuck(const struct mu_state *state)
 {
     return MU_ANY(one, state->fences, state->fences_count,
-                  one->ended_wall_ms == 0 && one->rounds > 0);
+                  one->ended_wall_ms == 0 && one->rounds > 0) ||
+           MU_ANY(node, state->nodes, state->nodes_count, mu_doubt_defers_fencing(state, node));
 }
 
 /* Without its gateway, an address still serves its own subnet. */

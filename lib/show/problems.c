@@ -16,6 +16,7 @@
 #include "model/names.h"
 #include "model/params.h"
 #include "model/stateless.h"
+#include "replica/doubt.h"
 #include "replica/fence.h"
 #include "replica/fence_lease.h"
 #include "replica/grace.h"
@@ -218,8 +219,12 @@ add_changes(struct report *report)
                 .message = mu_text_make(report->arena,
                                         "%s rejoined with conflicting "
                                         "configuration changes; they are kept as "
-                                        "revision %s and not applied",
-                                        kept->author.node, name),
+                                        "revision %s and not applied%s",
+                                        kept->author.node, name,
+                                        report->sight->state->remotes_count > 0
+                                            ? "; resources that only they define might still "
+                                              "run on remote nodes, unmonitored"
+                                            : ""),
                 .detail = mu_text_make(report->arena,
                                        "see ONE NODE LEFT in muster-recovery(7); "
                                        "to compare, run: muster diff %s; to "
@@ -367,8 +372,8 @@ add_unclean(struct report *report, const struct mu_state_node *node)
                           ? "quorum has just returned; the node is fenced unless it rejoins shortly"
                       : is_stopped_by_quorum(report)
                           ? "fencing and recovery wait until this partition has quorum"
-                          : "its resources are recovered when it is fenced or "
-                            "confirmed off",
+                          : "its resources are recovered when it is fenced, or "
+                            "when you confirm that it is off",
             .remedies.command = mu_show_remote_confirm_command(report->sight, node->id, report->arena),
             .remedies.action = takeover || mu_state_find_member(state, node->id) ? NULL : "clearstate",
             .since_ms = node->since_ms});
@@ -387,9 +392,20 @@ lost_next(const struct mu_state_node *node)
                : "the node will be fenced if musterd has not returned when maintenance ends";
 }
 
+static const char *
+unseen_describe(const struct report *report, const struct mu_state_node *node)
+{
+    if (node->is_doubted) {
+        return "was offline, but might have started resources while this partition was cut off";
+    }
+    return mu_hazard_is_node_in_ring(report->sight, node->id)
+               ? "Corosync is running, but musterd has not joined since the cluster started"
+               : "has not joined since the cluster started";
+}
+
 /* Returns what happens to a node that has not joined since the cluster started. */
 static const char *
-unseen_next(const struct report *report)
+unseen_next(const struct report *report, const struct mu_state_node *node)
 {
     const struct mu_state *state = report->sight->state;
     int64_t left_ms = MU_STATE_UNSEEN_GRACE_MS - (state->time_ms - state->quorate_since_ms);
@@ -397,6 +413,14 @@ unseen_next(const struct report *report)
     if (!report->sight->is_quorate || !state->config ||
         !state->config->options.fencing_enabled || !state->config->options.startup_fencing) {
         return "the node joins when musterd is started on it";
+    }
+    if (mu_doubt_defers_fencing(state, node)) {
+        return mu_text_make(report->arena,
+                            "no resource starts until musterd runs on a majority of the nodes; run "
+                            "\"muster cluster start\" on %s, or power it off and run "
+                            "\"muster node clearstate %s\"; if quorum is then lost, run "
+                            "\"muster cluster force-start\"",
+                            node->name, node->name);
     }
     if (left_ms <= 0) {
         return "the node must be fenced before resources can start, because it "
@@ -529,11 +553,8 @@ add_nodes(struct report *report)
             add_unclean(report, node);
             continue;
         case MU_NODE_STATE_UNKNOWN:
-            problem.message = mu_hazard_is_node_in_ring(report->sight, node->id)
-                                  ? "Corosync is running, but musterd has not "
-                                    "joined since the cluster started"
-                                  : "has not joined since the cluster started";
-            problem.detail = unseen_next(report);
+            problem.message = unseen_describe(report, node);
+            problem.detail = unseen_next(report, node);
             break;
         case MU_NODE_STATE_PENDING:
             problem.message = "joining: synchronizing the cluster state";
