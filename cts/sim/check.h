@@ -130,6 +130,7 @@ struct mu_check {
     struct mu_check_cold colds[8]; /* By node. */
     int64_t rivals_us[8]; /* By node: since when another coordinates as well. */
     uint64_t spoken_rings[8]; /* By node: the ring in which it was heard. */
+    int64_t empty_hello_us[8]; /* By node: when it last sent a HELLO without having a state. */
     struct mu_check_stored stored[8]; /* By node. */
     uint64_t news_count;
     struct mu_check_repeat repeats[MU_CHECK_REPEATS];

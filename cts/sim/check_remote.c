@@ -16,6 +16,7 @@
 #include "cts/sim/sim.h"
 #include "remote/link.h"
 #include "replica/remotes.h"
+#include "replica/unproven.h"
 
 /* A fencing that has started for a reason can take this long to reach its target. */
 static const int64_t GRUDGE_US = 120000000;
@@ -36,13 +37,18 @@ mu_check_remote_frame(struct mu_sim *sim, uint32_t machine, struct mu_span bytes
     const struct mu_op *op = &frame.run.request.op;
     uint64_t key;
 
-    self->is_cut_off = false;
     self->heard_version = sim->configs.versions_count - 1;
     mu_arena_reset(&sim->checks.scratch);
     if (!mu_link_frame_decode(&sim->checks.scratch, bytes, &frame)) {
         mu_sim_fail(sim, "%s gets a frame that cannot be decoded", self->name);
         return;
     }
+    if (frame.type == MU_LINK_TAKE || frame.type == MU_LINK_BYE) {
+        self->doubtful_s = 0;
+    } else if (self->doubtful_s > 0 && self->heard_s != sim->world.now_us / 1000000) {
+        self->doubtful_s--;
+    }
+    self->heard_s = sim->world.now_us / 1000000;
     if (frame.type != MU_LINK_DO || strcmp(op->name, "monitor") == 0) {
         return;
     }
@@ -131,7 +137,7 @@ mu_check_remote_fenced(struct mu_sim *sim, uint32_t machine, const char *how)
 
     /* Its connection was disabled during an outage, so it has not learned that it is empty. The
      * lease can outlast the stage of the faults. */
-    if (!how && self->is_cut_off && was_unconfigured_since(sim, machine, self->heard_version)) {
+    if (!how && self->doubtful_s > 0 && was_unconfigured_since(sim, machine, self->heard_version)) {
         return;
     }
     if (sim->remotes.stage != MU_SIM_REMOTE_STAGE_FAULTS && !self->is_dead) {
@@ -185,6 +191,18 @@ is_wanted(const struct mu_sim *sim, const struct mu_sim_remote_wishes *wishes, u
                                               : self->is_powered;
 }
 
+/* doc/limits.md: a forced start can lack the change that added a service. No user requested a
+ * stop, so it runs until the user has reviewed the conflict. */
+static bool
+is_unknown_to_survivor(const struct mu_sim *sim, uint32_t service)
+{
+    const struct mu_sim_survivor *survivor = &sim->survivor;
+
+    return survivor->is_forced && survivor->acked_version > 0 &&
+           !mu_sim_remote_is_dropped(
+               sim, &sim->configs.versions[survivor->acked_version - 1].wishes.remote, service);
+}
+
 static const char *
 service_evaluate(struct mu_sim *sim, const struct mu_sim_remote_wishes *wishes, uint32_t index)
 {
@@ -206,7 +224,7 @@ service_evaluate(struct mu_sim *sim, const struct mu_sim_remote_wishes *wishes, 
         return "the stop of a second";
     }
     if (mu_sim_remote_is_dropped(sim, wishes, index)) {
-        return active > 0 ? "the stop of the removed" : NULL;
+        return active > 0 && !is_unknown_to_survivor(sim, index) ? "the stop of the removed" : NULL;
     }
     if (is_replica) {
         return NULL; /* There might be too few hosts; the service in it must run. */
@@ -261,6 +279,12 @@ staying_member_find(const struct mu_sim *sim, uint32_t member, const struct mu_s
     return member;
 }
 
+static bool
+is_down_with_block(const struct mu_state *state, const struct mu_state_node *node)
+{
+    return node->state == MU_NODE_STATE_DOWN && mu_unproven_has_block_on(state, node->id);
+}
+
 /* A node that the cluster can neither reach nor fence is switched off and confirmed. */
 static void
 stranded_confirm(struct mu_sim *sim, uint32_t member, const struct mu_state *state)
@@ -273,6 +297,7 @@ stranded_confirm(struct mu_sim *sim, uint32_t member, const struct mu_state *sta
                            node->remote.lease_wait_ms == 0 &&
                            (sim->options.device != MU_SIM_LEASE_DEVICE_WORKS || !has_fencing(sim));
 
+        is_stranded |= node && is_down_with_block(state, node);
         if (is_stranded && (node->remote.is_condemned ||
                             was_unconfigured_since(sim, MU_SIM_REMOTE_FIRST + i, 0))) {
             mu_sim_remote_power_off(sim, MU_SIM_REMOTE_FIRST + i);

@@ -12,6 +12,7 @@
 
 enum {
     POLL_US = 1000000,
+    TRANSIT_US = 20000,
     RIVALS_US = 8000000, /* So long two may coordinate: a view that was lost is
                             announced again, a silent one is left out. */
 };
@@ -93,6 +94,14 @@ has_received_more(const struct mu_sim *sim, uint32_t node, uint32_t other)
             state->proposal.index > mu_state_sequence(less));
 }
 
+/* A joiner can receive the state of a dead daemon while its own HELLO is in transit. No peer can
+ * know of that state, and the result is the same as if the daemon had died a moment earlier. */
+static bool
+has_just_received_state(const struct mu_sim *sim, uint32_t node)
+{
+    return sim->world.now_us - sim->checks.empty_hello_us[node] < TRANSIT_US;
+}
+
 static void
 note_speech(struct mu_sim *sim, uint32_t node, const struct mu_msg *msg)
 {
@@ -104,6 +113,9 @@ note_speech(struct mu_sim *sim, uint32_t node, const struct mu_msg *msg)
         sim->checks.spoken_rings[node] = sim->nodes[node].ring_number;
         sim->checks.stored[node] =
             (struct mu_check_stored){hello.durable_epoch, hello.durable_index};
+        if (mu_core_get_state(sim->nodes[node].core)->view == 0) {
+            sim->checks.empty_hello_us[node] = sim->world.now_us;
+        }
     } else if (msg->type == MU_MSG_EXCLUDE &&
                mu_body_decode(&sim->checks.scratch, msg->body, mu_body_exclude, &exclude) &&
                exclude.node_id <= sim->options.nodes_count) {
@@ -140,7 +152,8 @@ mu_check_rings_sent(struct mu_sim *sim, uint32_t node, struct mu_span bytes)
         bool is_known = (sim->nodes[node].group & 1U << other) != 0;
 
         if (is_known && are_together(sim, node, other) && has_newest(sim, other) &&
-            (view.is_cold || is_choosing(sim, other)) && !has_received_more(sim, node, other)) {
+            !has_just_received_state(sim, other) && (view.is_cold || is_choosing(sim, other)) &&
+            !has_received_more(sim, node, other)) {
             cold->victim = other;
         }
     }

@@ -329,9 +329,12 @@ substitutes_confirm(struct mu_sim *sim, uint32_t member)
 
             boots_count = strcmp(machine->name, node->name) == 0 ? machine->boots_count : boots_count;
         }
-        /* In maintenance, a node that has not been seen does not become unclean. */
+        /* An unseen node does not become unclean in maintenance, while a dead one is fenced, or
+         * while it is only doubted. */
         if ((node->state == MU_NODE_STATE_UNCLEAN ||
-             (node->state == MU_NODE_STATE_UNKNOWN && is_in_maintenance(sim, member))) &&
+             (node->state == MU_NODE_STATE_UNKNOWN &&
+              (is_in_maintenance(sim, member) || sim->survivor.is_forced ||
+               node->is_doubted))) &&
             !is_waiting(sim, MU_REQUEST_CONFIRM) &&
             mu_machine_id_is_substitute(state, node, "another boot",
                                         mu_sim_feature_machine_id(&sim->options, boots_count))) {

@@ -148,6 +148,7 @@ remote_deliver(struct mu_sim *sim, struct mu_sim_link *link, const struct segmen
     }
     link->is_closed[TO_REMOTE] = segment->change == MU_LINK_CLOSED;
     if (segment->change == MU_LINK_FRAME) {
+        sim->remotes.machines[machine].peer = link->ends[TO_MEMBER];
         mu_check_remote_frame(sim, machine, segment->bytes);
     }
     mu_sim_remote_step(sim, machine, event);

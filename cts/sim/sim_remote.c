@@ -6,6 +6,9 @@
 #include "base/panic.h"
 #include "cts/sim/sim.h"
 
+/* Delayed frames can arrive at the beginning and at the end of an outage. */
+enum { DOUBTFUL_S = 4 };
+
 enum { CLOCK_START_MS = 5000 };
 
 enum fault {
@@ -99,6 +102,18 @@ daemon_end(struct mu_sim *sim, uint32_t machine)
     self->begun_count = self->asked.count = 0; /* After a cold start its numbers can repeat. */
     mu_sim_remote_orphan(sim, machine);
     mu_sim_remote_trouble(sim, machine, 0);
+}
+
+void
+mu_sim_remote_member_frozen(struct mu_sim *sim, uint32_t member)
+{
+    for (uint32_t i = MU_SIM_REMOTE_FIRST; i < sim->remotes.machines_count; i++) {
+        struct mu_sim_machine *machine = &sim->remotes.machines[i];
+
+        if (machine->peer == member && sim->remotes.stage == MU_SIM_REMOTE_STAGE_FAULTS) {
+            machine->doubtful_s = DOUBTFUL_S;
+        }
+    }
 }
 
 void
@@ -361,7 +376,9 @@ void
 mu_sim_remote_cut(struct mu_sim *sim, uint32_t machine, uint32_t mask, int64_t duration_us)
 {
     sim->remotes.machines[machine].cut_mask = mask;
-    sim->remotes.machines[machine].is_cut_off |= mask != 0;
+    if (mask != 0) {
+        sim->remotes.machines[machine].doubtful_s = DOUBTFUL_S;
+    }
     sim->remotes.machines[machine].cut_us = sim->world.now_us + duration_us;
     mu_sim_remote_trouble(sim, machine, duration_us);
 }

@@ -80,6 +80,19 @@ is_waiting_for_others(const struct mu_sim *sim)
            !state->is_complete;
 }
 
+/* muster-protocol(7), FORCED OPERATION: a minority whose quorum was interrupted stores no changes.
+ */
+static bool
+has_device_returned(const struct mu_sim *sim)
+{
+    const struct mu_sim_votes_options *votes = &sim->ring.options.votes;
+    const struct mu_state *state = mu_core_get_state(sim->nodes[sim->survivor.node].core);
+
+    return votes->kind == MU_SIM_QUORUM_LMS && votes->outage_end_us > sim->options.heal_us &&
+           sim->world.now_us > votes->outage_end_us &&
+           2 * state->members_count < sim->options.nodes_count;
+}
+
 /* muster-recovery(7), SELF-FENCING: a member has no lease, and the missing voters are off. */
 static bool
 is_waiting_for_lease(const struct mu_sim *sim)
@@ -198,7 +211,7 @@ mu_sim_survivor_tend(struct mu_sim *sim)
         return;
     }
     self->asked_us = sim->world.now_us;
-    if ((self->running_version == 0 || self->has_restart) &&
+    if ((self->running_version == 0 || self->has_restart || has_device_returned(sim)) &&
         (is_waiting_for_others(sim) || is_waiting_for_lease(sim))) {
         if (!self->is_forced) {
             mu_sim_survivor_fork(sim);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "cts/sim/sim_votes.h"
 
+#include "base/array.h"
 #include "cts/sim/sim.h"
 #include "cts/sim/sim_cpg.h"
 
@@ -203,6 +204,14 @@ mu_sim_votes_activate(struct mu_sim *sim, uint32_t node, const struct mu_sim_tot
     return is_quorate(sim, node, totem);
 }
 
+/* A quorate member ends the wait_for_all of the others. */
+static bool
+is_wait_for_all_ended(const struct mu_sim *sim, const struct mu_sim_totem *totem)
+{
+    return sim->ring.options.votes.kind == MU_SIM_QUORUM_LAST_MAN_STANDING &&
+           MU_ANY(one, totem->is_quorate + 1, sim->options.nodes_count, *one);
+}
+
 static void
 on_review(struct mu_sim *sim, const struct mu_sim_event *event)
 {
@@ -220,6 +229,7 @@ on_review(struct mu_sim *sim, const struct mu_sim_event *event)
             totem->is_quorate[node] && sim->world.now_us - votes->changed_us[node] >= WINDOW_US) {
             votes->expected[node] = node_votes(sim, totem->mask);
         }
+        corosync->has_seen_all |= is_wait_for_all_ended(sim, totem);
         if (totem->is_quorate[node] != is_quorate(sim, node, totem)) {
             totem->is_quorate[node] = !totem->is_quorate[node];
             if (corosync->pid) {
