@@ -36,6 +36,9 @@ EXIT_CRASH_LOOP = 6
 RESTART_COROSYNC_SIGNAL = signal.SIGRTMIN + 2
 # A real one runs in real time: other work never keeps its token waiting.
 CLOSE_TO_REAL_TIME = -20
+# Corosync spins for seconds while it waits for a quorum device. At the highest priority, a few
+# nodes would stall everything else on the host.
+ABOVE_NORMAL = -5
 # corosync-qdevice exits if Corosync does not answer yet.
 QDEVICE = """mkdir -p /run/corosync-qdevice
 for _ in $(seq 1200); do
@@ -299,7 +302,7 @@ class NodeInit:
         try:
             signal.pthread_sigmask(signal.SIG_SETMASK, ())
             os.setsid()
-            if priority == CLOSE_TO_REAL_TIME:
+            if priority < 0:
                 self.cgroups.leave_cpu_limit()
             set_session_priority(priority)
             out = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o640)
@@ -313,8 +316,8 @@ class NodeInit:
             os._exit(127)
 
     def start_corosync(self):
-        self.corosync_pid = self.start(["corosync", "-f"], "corosync.err",
-                                       CLOSE_TO_REAL_TIME)
+        priority = ABOVE_NORMAL if self.options["quorum_device"] else CLOSE_TO_REAL_TIME
+        self.corosync_pid = self.start(["corosync", "-f"], "corosync.err", priority)
         if self.options["quorum_device"]:
             self.start_qdevice()
 
