@@ -299,6 +299,9 @@ START_TEST(a_token_fits_the_choice_and_the_network)
     machines[0].round_trip_us = 90000;
     judge();
     ck_assert_int_eq(told("a", "a slow node"), 1);
+    machines[0].round_trip_error_us = 89000;
+    judge();
+    ck_assert_uint_eq(findings.count, 0);
 }
 END_TEST
 

@@ -283,6 +283,16 @@ START_TEST(what_cannot_be_is_refused)
 }
 END_TEST
 
+START_TEST(slow_first_pings_do_not_count_as_distance)
+{
+    /* One ping of 400 ms, and then 15 of 0.1 ms. */
+    ck_assert_uint_le(mu_token_profile_estimate_round_trip(25094, 400000, 16), 100);
+    ck_assert_uint_eq(mu_token_profile_estimate_round_trip(400000, 400000, 1), 0);
+    ck_assert_uint_eq(mu_token_profile_estimate_round_trip(90000, 90000, 5), 90000);
+    ck_assert_uint_gt(mu_token_profile_estimate_round_trip(90000, 400000, 2048), 89000);
+}
+END_TEST
+
 START_TEST(the_network_bounds_the_pace)
 {
     struct mu_token_profile pace;
@@ -387,6 +397,7 @@ main(void)
     tcase_add_test(tests, a_device_is_written_and_read_again);
     tcase_add_test(tests, what_cannot_be_is_refused);
     tcase_add_test(tests, the_network_bounds_the_pace);
+    tcase_add_test(tests, slow_first_pings_do_not_count_as_distance);
     tcase_add_test(tests, each_link_of_the_fast_profile_has_a_ping_timeout);
     tcase_add_test(tests, codes_survive_people);
     tcase_add_test(tests, weak_secrets_are_refused);

@@ -21,6 +21,7 @@
 #include "daemon/corosync/nodelist.h"
 #include "daemon/corosync/ring_files.h"
 #include "daemon/corosync/ring_lock.h"
+#include "ring/token_profile.h"
 #include "sys/agent.h"
 #include "daemon/services/host_facts.h"
 #include "daemon/services/host_guard.h"
@@ -49,17 +50,30 @@ alerts_build(const struct mu_host_info_context *context)
     return alerts;
 }
 
-/* The round trip to the farthest node, without what machines do beside; 0: not
- * known. */
+/* Returns 0 if the link, whose keys start with 'length' characters of 'prefix', lacks 'name'. */
 static uint32_t
-round_trip_find(void)
+link_statistic_get(cmap_handle_t handle, const char *prefix, size_t length, const char *name)
+{
+    char key[CMAP_KEYNAME_MAXLEN + 1];
+    uint32_t value = 0;
+
+    (void)snprintf(key, sizeof(key), "%.*s.%s", (int)length, prefix, name);
+    return cmap_get_uint32(handle, key, &value) == CS_OK ? value : 0;
+}
+
+/* The round trip to the farthest node, without what machines do beside; 0: not
+ * known. '*ret_error_us' is the part of it that slow first pings might have caused. */
+static uint32_t
+round_trip_find(uint32_t *ret_error_us)
 {
     static const char end[] = ".latency_min";
     cmap_handle_t handle;
     cmap_iter_handle_t iter;
     char key[CMAP_KEYNAME_MAXLEN + 1];
     uint32_t longest_us = 0;
+    uint32_t certain_us = 0;
 
+    *ret_error_us = 0;
     if (MU_RING_LOCKED(cmap_initialize_map(&handle, CMAP_MAP_STATS)) != CS_OK) {
         return 0;
     }
@@ -72,14 +86,29 @@ round_trip_find(void)
             if (length > strlen(end) &&
                 strcmp(key + length - strlen(end), end) == 0 &&
                 cmap_get_uint32(handle, key, &took_us) == CS_OK &&
-                took_us != UINT32_MAX && took_us > longest_us) {
-                longest_us = took_us;
+                took_us != UINT32_MAX) {
+                longest_us = took_us > longest_us ? took_us : longest_us;
+                length -= strlen(end);
+                took_us = mu_token_profile_estimate_round_trip(
+                    took_us, link_statistic_get(handle, key, length, "latency_max"),
+                    link_statistic_get(handle, key, length, "latency_samples"));
+                certain_us = took_us > certain_us ? took_us : certain_us;
             }
         }
         (void)cmap_iter_finalize(handle, iter);
     }
     (void)MU_RING_LOCKED(cmap_finalize(handle));
+    *ret_error_us = longest_us > certain_us ? longest_us - certain_us : 0;
     return longest_us;
+}
+
+static void
+round_trip_add(json_t *facts)
+{
+    uint32_t error_us;
+
+    (void)json_object_set_new(facts, "round_trip_us", json_integer(round_trip_find(&error_us)));
+    (void)json_object_set_new(facts, "round_trip_error_us", json_integer(error_us));
 }
 
 /* A number that the kernel tells of an interface; null when it does not. */
@@ -257,8 +286,7 @@ ring_add(json_t *facts, uint32_t node_id)
         (void)json_object_set_new(facts, "failover", json_string(failover));
     }
     free(failover);
-    (void)json_object_set_new(facts, "round_trip_us",
-                              json_integer((json_int_t)round_trip_find()));
+    round_trip_add(facts);
     (void)json_object_set_new(facts, "ping_timeout_ms", json_integer(ping_timeout_find(handle)));
     (void)json_object_set_new(facts, "links", links_build(handle, node_id));
     (void)json_object_set_new(facts, "quorum", quorum_build(handle, node_id));

@@ -19,6 +19,18 @@ static const struct mu_token_profile paces[] = {
 };
 
 uint32_t
+mu_token_profile_estimate_round_trip(uint32_t min_us, uint32_t max_us, uint32_t samples)
+{
+    enum { STARTUP_PINGS = 4 };
+    const uint64_t total_us = (uint64_t)min_us * samples;
+    const uint64_t startup_us = (uint64_t)max_us * STARTUP_PINGS;
+
+    return samples > STARTUP_PINGS && total_us > startup_us
+               ? (uint32_t)((total_us - startup_us) / (samples - STARTUP_PINGS))
+               : 0;
+}
+
+uint32_t
 mu_token_profile_min_ms(uint32_t round_trip_us)
 {
     return round_trip_us / 1000 * ROUND_TRIPS + round_trip_us % 1000 * ROUND_TRIPS / 1000;

@@ -44,6 +44,10 @@ bool mu_token_profile_parse(const char *text, struct mu_token_profile *ret_profi
 /* Returns the settings as a string on 'arena', by which nodes are compared. */
 const char *mu_token_profile_format(struct mu_arena *arena, const struct mu_token_profile *profile);
 
+/* Returns the round-trip time of a link, from the extremes of knet's running average. The first
+ * pings are slow while Corosync starts, and would dominate on a new link. 0: not known yet. */
+uint32_t mu_token_profile_estimate_round_trip(uint32_t min_us, uint32_t max_us, uint32_t samples);
+
 /* Returns the shortest token timeout that such a network allows. */
 uint32_t mu_token_profile_min_ms(uint32_t round_trip_us);
 

@@ -909,10 +909,11 @@ judge_pace(const struct mu_machine *machines, uint32_t count,
                                      ? (uint32_t)machine->round_trip_us
                                      : INT32_MAX;
         int64_t least_ms = mu_token_profile_min_ms(round_trip_us);
+        int64_t error_ms = mu_token_profile_min_ms((uint32_t)machine->round_trip_error_us);
         struct mu_token_profile pace;
         int64_t wanted_ms;
 
-        if (machine->token_ms > 0 && machine->token_ms < least_ms) {
+        if (machine->token_ms > 0 && machine->token_ms < least_ms - error_ms) {
             mu_finding_add(
                 findings, MU_SEVERITY_ERROR, machine->node,
                 mu_text_make(findings->arena,

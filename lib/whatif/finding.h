@@ -85,6 +85,7 @@ struct mu_machine {
     int64_t token_ms;      /* Of Corosync; 0: not known. */
     const char *failover;  /* What was chosen, see ring/token_profile.h; or null. */
     int64_t round_trip_us; /* To the farthest node; 0: not known. */
+    int64_t round_trip_error_us; /* By how much that might be too high. */
     int64_t ping_timeout_ms; /* The shortest of its Corosync links; 0: unknown. */
     int64_t neighbors_max; /* The size of the kernel's neighbor tables; 0: unknown. */
     int64_t files_max;     /* The limit of musterd on open files; 0: unknown. */

@@ -168,6 +168,7 @@ timers_read(struct mu_machine *machine, const json_t *facts)
     machine->token_ms = mu_field_number(facts, "token_ms");
     machine->failover = mu_field_text(facts, "failover");
     machine->round_trip_us = mu_field_number(facts, "round_trip_us");
+    machine->round_trip_error_us = mu_field_number(facts, "round_trip_error_us");
     machine->ping_timeout_ms = mu_field_number(facts, "ping_timeout_ms");
     machine->consensus_ms = mu_field_number(facts, "consensus_ms");
     machine->pause_ms = mu_field_number(facts, "pause_ms");
