@@ -296,6 +296,27 @@ class TasksInAdvance(LabTest):
         self.assertEqual(sorted(map(int, seen())), list(range(1, 1201)))
 
 
+class RestartWithoutQuorum(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(4, token_ms=3000)
+
+    def test_a_task_that_runs_at_most_once_is_stopped(self):
+        lab = self.lab
+        self.good("configure", "primitive", "power", "stonith:fence_lab")
+        self.good("job", "submit", "--once", "--node", "node1", "--", "sleep", "4711")
+        lab.wait(lambda: lab.processes("node1", "^sleep 4711"), "the task runs")
+        lab.fence_mode("fail")
+        lab.shell("node1", "kill -STOP $(cat /run/muster/musterd.pid)")
+        lab.cut("node3")
+        lab.cut("node4")
+        lab.wait(lambda: not lab.members("node2"), "quorum is lost")
+        self.assertTrue(lab.processes("node1", "^sleep 4711"))
+        lab.shell("node1", "kill -KILL $(cat /run/muster/musterd.pid)")
+        lab.wait(lambda: not lab.processes("node1", "^sleep 4711"), "the new daemon stops the task")
+        self.assertTrue(lab.is_on("node1"))
+
+
 class Outcomes(JobTest):
     """Nodes die, and the work is done."""
 

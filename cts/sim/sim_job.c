@@ -454,13 +454,13 @@ mu_sim_job_begin(struct mu_sim *sim, uint32_t node, const struct mu_effect_job *
 }
 
 void
-mu_sim_job_stop(struct mu_sim *sim, uint32_t node, uint64_t number)
+mu_sim_job_stop(struct mu_sim *sim, uint32_t node, uint64_t number, bool is_conditional)
 {
     struct mu_sim_job_run *run = run_find(sim, number);
 
     mu_sim_story_tell(sim, node, "run %" PRIu64 " is to stop", number);
     /* An inherited run might never have started. The record keeps it from starting later. */
-    if (!run) {
+    if (!run && !is_conditional) {
         run = run_add(sim, (struct mu_sim_job_run){.number = number, .node = node, .resource = ""});
     }
     if (run) {

@@ -98,7 +98,7 @@ void mu_sim_job_fork(struct mu_sim *sim);
 
 /* Performs MU_EFFECT_JOB_BEGIN, STOP and TAKEN. */
 void mu_sim_job_begin(struct mu_sim *sim, uint32_t node, const struct mu_effect_job *effect);
-void mu_sim_job_stop(struct mu_sim *sim, uint32_t node, uint64_t number);
+void mu_sim_job_stop(struct mu_sim *sim, uint32_t node, uint64_t number, bool is_conditional);
 void mu_sim_job_taken(struct mu_sim *sim, uint32_t node, uint64_t number);
 
 /* Starts a run of the job 'name' unless it was started. */

@@ -523,7 +523,7 @@ perform(struct mu_sim *sim, uint32_t node, const struct mu_effect *effect)
         mu_sim_job_begin(sim, node, &effect->job);
         break;
     case MU_EFFECT_JOB_STOP:
-        mu_sim_job_stop(sim, node, effect->job.number);
+        mu_sim_job_stop(sim, node, effect->job.number, effect->job.is_conditional);
         break;
     case MU_EFFECT_JOB_TAKEN:
         mu_sim_job_taken(sim, node, effect->job.number);

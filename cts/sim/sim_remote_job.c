@@ -105,7 +105,7 @@ runs_receive(struct mu_sim *sim, uint32_t machine, const struct mu_work *work,
         if (action->type == MU_LEDGER_BEGIN && !work->is_stopping) {
             order_start(sim, machine, &work->order);
         } else if (action->type == MU_LEDGER_STOP) {
-            mu_sim_job_stop(sim, machine, action->number);
+            mu_sim_job_stop(sim, machine, action->number, false);
         } else if (action->type == MU_LEDGER_RELEASE) {
             mu_sim_job_taken(sim, machine, action->number);
         }

@@ -284,6 +284,8 @@ START_TEST(stops_without_adoption_before_exit)
     wait_for_lines("began", 1);
     mu_job_runner_free(runner);
     runner_make();
+    ck_assert(mu_job_run_has_started(runner, 9));
+    ck_assert(!mu_job_run_has_started(runner, 10));
     mu_job_run_stop(runner, 9);
     mu_job_runner_free(runner);
     runner_make();

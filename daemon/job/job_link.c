@@ -162,7 +162,10 @@ mu_job_link_perform_effect(struct mu_job_link *link, const struct mu_effect *eff
     if (effect->type == MU_EFFECT_JOB_BEGIN) {
         run_start(link, &effect->job, node);
     } else if (effect->type == MU_EFFECT_JOB_STOP) {
-        mu_job_run_stop(link->runner, effect->job.number);
+        if (!effect->job.is_conditional ||
+            mu_job_run_has_started(link->runner, effect->job.number)) {
+            mu_job_run_stop(link->runner, effect->job.number);
+        }
     } else {
         mu_assert(effect->type == MU_EFFECT_JOB_TAKEN);
         mu_job_run_acknowledge_result(link->runner, effect->job.number);

@@ -286,6 +286,15 @@ mu_job_run_start(struct mu_job_runner *runner, const struct mu_job_order *order)
     }
 }
 
+bool
+mu_job_run_has_started(struct mu_job_runner *runner, uint64_t number)
+{
+    struct mu_job_record_header header;
+
+    return run_find(runner, number) ||
+           mu_job_directory_read_run_state(runner->folder, number, &header) != -ENOENT;
+}
+
 void
 mu_job_run_stop(struct mu_job_runner *runner, uint64_t number)
 {

@@ -42,6 +42,9 @@ MU_NODISCARD int mu_job_runner_new(const struct mu_job_run_config *config,
 /* Begins a run, or finds out what has become of it. */
 void mu_job_run_start(struct mu_job_runner *runner, const struct mu_job_order *order);
 
+/* Returns whether any daemon has started the run, or might have. */
+bool mu_job_run_has_started(struct mu_job_runner *runner, uint64_t number);
+
 /* Asks it to end: SIGTERM, after 10 seconds SIGKILL, for all of its processes. */
 void mu_job_run_stop(struct mu_job_runner *runner, uint64_t number);
 

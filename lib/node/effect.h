@@ -126,6 +126,7 @@ struct mu_effect_job {
     int32_t memory_limit_mib;     /* BEGIN only; 0: none. */
     struct mu_pair *hosts;        /* BEGIN only; as in struct mu_job_order. */
     uint32_t hosts_count;
+    bool is_conditional; /* STOP only: it has no effect on a run that has never started. */
 };
 
 /* Every member gets each batch once, as it is applied. There is none for what a node learns

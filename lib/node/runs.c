@@ -81,6 +81,16 @@ stop_request_record(struct mu_runs *runs, uint64_t number)
     return true;
 }
 
+/* If such a run has never started, a stop would lose its task. */
+static bool
+is_unadopted_once(const struct mu_core *core, const struct mu_runs *runs, uint64_t number)
+{
+    const struct mu_job_run *run =
+        number > runs->last_started ? mu_job_table_find_run(&core->state.jobs, number) : NULL;
+
+    return run && mu_job_table_find(&core->state.jobs, run->job)->is_once;
+}
+
 static void
 run_stop(struct mu_core *core, struct mu_runs *runs, uint64_t number)
 {
@@ -88,20 +98,12 @@ run_stop(struct mu_core *core, struct mu_runs *runs, uint64_t number)
         return;
     }
     if (is_local_node(core, runs)) {
-        mu_core_add(core, MU_EFFECT_JOB_STOP)->job.number = number;
+        mu_core_add(core, MU_EFFECT_JOB_STOP)->job = (struct mu_effect_job){
+            .number = number, .is_conditional = is_unadopted_once(core, runs, number)};
     } else {
         mu_remote_work_send(core, runs->node_id,
                             &(struct mu_work){.type = MU_WORK_STOP, .number = number});
     }
-}
-
-/* If such a run has never started, a stop would lose it. If it has, no retry can overlap it. */
-static bool
-is_unadopted_once(const struct mu_core *core, const struct mu_runs *runs,
-                  const struct mu_job_run *run)
-{
-    return is_local_node(core, runs) && run->number > runs->last_started &&
-           mu_job_table_find(&core->state.jobs, run->job)->is_once;
 }
 
 bool
@@ -121,8 +123,7 @@ mu_runs_stop(struct mu_core *core, struct mu_runs *runs, uint64_t last)
         const struct mu_job_run *run =
             mu_job_table_find_run(&core->state.jobs, runs->numbers.items[i]);
 
-        if (run && !is_unadopted_once(core, runs, run) &&
-            !mu_runs_is_exempt_from_stop(core, run->number)) {
+        if (run && !mu_runs_is_exempt_from_stop(core, run->number)) {
             run_stop(core, runs, run->number);
         }
     }
@@ -157,8 +158,7 @@ mu_runs_stop_for_resource(struct mu_core *core, struct mu_runs *runs, const char
         for (size_t i = 0; i < inherited; i++) {
             const struct mu_job_run *run = mu_job_table_find_run(jobs, runs->numbers.items[i]);
 
-            if (run && !is_unadopted_once(core, runs, run) &&
-                strcmp(mu_job_table_find(jobs, run->job)->resource, id) == 0) {
+            if (run && strcmp(mu_job_table_find(jobs, run->job)->resource, id) == 0) {
                 run_stop(core, runs, run->number);
             }
         }
@@ -216,6 +216,8 @@ run_start(struct mu_core *core, struct mu_runs *runs, const struct mu_job_run *r
                                      : 0;
 
     if (is_local_node(core, runs)) {
+        /* A conditional stop might have had no effect, and must not suppress a later one. */
+        MU_KEEP_IF(stop, runs->stops.items, runs->stops.count, *stop != run->number);
         mu_core_add(core, MU_EFFECT_JOB_BEGIN)->job =
             (struct mu_effect_job){.run = mu_arena_copy(&core->scratch, run, sizeof(*run)),
                                    .job = job,
@@ -236,10 +238,10 @@ run_start(struct mu_core *core, struct mu_runs *runs, const struct mu_job_run *r
         order_downgrade(mu_links_find(core, runs->node_id), &work.order);
         mu_remote_work_send(core, runs->node_id, &work);
     }
+    runs->last_started = run->number;
     if (is_stopping) {
         run_stop(core, runs, run->number);
     }
-    runs->last_started = run->number;
     mu_wave_add_started_run(&runs->wave, runs->arena, run->number, core->now);
     resource_binding_remove(runs, run->number);
     if (*job->resource) {
