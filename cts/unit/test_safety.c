@@ -166,8 +166,13 @@ END_TEST
 
 START_TEST(quorum_lost_before_launch)
 {
+    const struct mu_pending_op migration = {
+        .task = MU_TASK_MIGRATE_TO, .op.resource = "web", .node_id = a->id};
+
     expect(begin(), "");
+    ck_assert(mu_safety_may_begin(&state, &migration));
     state.is_quorate = false;
+    ck_assert(!mu_safety_may_begin(&state, &migration));
     expect(begin(), "refused");
     configure("no-quorum-policy", "freeze");
     launch(a, "web", MU_TASK_START);

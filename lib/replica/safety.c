@@ -362,6 +362,12 @@ mu_safety_is_provisional(const struct mu_state *state)
 }
 
 static bool
+needs_quorum(enum mu_task task)
+{
+    return task == MU_TASK_START || task == MU_TASK_PROMOTE || task == MU_TASK_MIGRATE_TO;
+}
+
+static bool
 has_quorum_for(const struct mu_state *state,
                const struct mu_state_action *action)
 {
@@ -845,8 +851,7 @@ mu_safety_may_release(const struct mu_state *state,
             return false;
         }
     }
-    if (action->task != MU_TASK_START && action->task != MU_TASK_PROMOTE &&
-        action->task != MU_TASK_MIGRATE_TO) {
+    if (!needs_quorum(action->task)) {
         return true;
     }
     if (!has_quorum_for(state, action)) {
@@ -862,13 +867,13 @@ mu_safety_may_release(const struct mu_state *state,
 bool
 mu_safety_may_begin(const struct mu_state *state, const struct mu_pending_op *flight)
 {
-    const struct mu_state_action action = {.op.resource = flight->op.resource,
+    const struct mu_state_action action = {.task = flight->task,
+                                           .op.resource = flight->op.resource,
                                            .agent.class_name = flight->agent.class_name,
                                            .node_id = flight->node_id};
     struct mu_errbuf err;
 
-    if ((flight->task == MU_TASK_START || flight->task == MU_TASK_PROMOTE) &&
-        !has_quorum_for(state, &action)) {
+    if (needs_quorum(flight->task) && !has_quorum_for(state, &action)) {
         return false;
     }
     if (!state->config ||
