@@ -107,6 +107,15 @@ was_revision_applied(const struct mu_revision *revision)
     return strcmp(revision->author.program, MU_REVISION_KEPT) != 0;
 }
 
+/* A null 'agent' matches any. */
+static bool
+has_definition(const struct mu_config *config, const char *resource,
+               const struct mu_agent_spec *agent)
+{
+    return mu_state_find_primitive(config, resource) != MU_CONFIG_NONE &&
+           !(agent && mu_evidence_is_other_agent(config, resource, agent));
+}
+
 static const struct mu_config *
 last_config_with_resource(struct mu_arena *arena, const struct mu_state *state,
                           const char *resource, const struct mu_agent_spec *agent, size_t *budget)
@@ -120,8 +129,7 @@ last_config_with_resource(struct mu_arena *arena, const struct mu_state *state,
             continue;
         }
         config = mu_earlier_read(arena, state, &log->items[i - 2], budget);
-        if (!config || (mu_state_find_primitive(config, resource) != MU_CONFIG_NONE &&
-                        !(agent && mu_evidence_is_other_agent(config, resource, agent)))) {
+        if (!config || has_definition(config, resource, agent)) {
             return config;
         }
     }
@@ -667,8 +675,7 @@ is_defined_in(const struct mu_config *config, const struct mu_state_removed *rem
 {
     const struct mu_agent_spec agent = mu_removed_get_agent(removed);
 
-    return mu_state_find_primitive(config, removed->resource) != MU_CONFIG_NONE &&
-           !mu_evidence_is_other_agent(config, removed->resource, &agent);
+    return has_definition(config, removed->resource, &agent);
 }
 
 static void
