@@ -123,7 +123,7 @@ def main():
             setattr(Budgets, "_".join((f"test_{number:02}", *budget[:3])).replace("-", "_"),
                     lambda test, budget=budget: test.check(budget, meter, build))
         del sys.argv[1:]
-        run_tests()
+        run_tests(is_measurement=True)
 
 
 if __name__ == "__main__":

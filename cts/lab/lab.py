@@ -115,6 +115,7 @@ class Lab:
 
     count_made = 0
     commands_count = 0
+    common_arguments = ()
 
     def __init__(self, count, *arguments, daemon=True, build=None, tree=None,
                  trace=False, token_ms=1000, remote=None):
@@ -126,7 +127,7 @@ class Lab:
         self.nodes = place.node_names(count)
         self.command = [PROGRAM, "up", str(count), "--name", self.name,
                         "--owner", str(os.getpid()), "--token", str(token_ms),
-                        "--hermetic", *arguments]
+                        "--hermetic", *self.common_arguments, *arguments]
         self.remotes = place.remote_names(remote or 0)
         if remote is not None:
             self.command += ["--remote", str(remote)]
@@ -598,7 +599,7 @@ class LabTest(unittest.TestCase):
         return self.good("configure", "show", "--full")
 
 
-def run_tests():
+def run_tests(is_measurement=False):
     """For test programs: skip without root, run, print the counts, exit."""
     if os.geteuid() != 0:
         suite.skip("a lab requires root")
@@ -611,4 +612,6 @@ def run_tests():
         env={"PATH": place.PATH}, capture_output=True, text=True, timeout=COMMAND_S, check=False)
     if probe.returncode:
         suite.skip(f"a lab requires namespaces: {probe.stderr.strip()}")
+    if not is_measurement:
+        Lab.common_arguments = ("--hold-token",)
     suite.main()

@@ -129,6 +129,7 @@ def prepare_options(arguments, places):
         "trees": trees, "share": share, "in_memory": arguments.in_memory,
         "environment": environment, "hermetic": arguments.hermetic,
         "network": arguments.network, "token_ms": arguments.token,
+        "hold_token": arguments.hold_token,
         "wait_for_all": arguments.wait_for_all,
         "quorum_device": arguments.quorum_device,
         "watchdog": arguments.watchdog, "witness": arguments.witness,

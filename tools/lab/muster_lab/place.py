@@ -138,6 +138,8 @@ def corosync_conf(options):
         "totem {", " version: 2", f" cluster_name: {options['lab']}",
         " transport: knet", f" crypto_cipher: {cipher}", f" crypto_hash: {digest}",
         f" token: {options['token_ms']}", " token_coefficient: 0"]
+    if options.get("hold_token"):
+        lines.append(" seqno_unchanged_const: 4")
     if options["token_ms"] < 1000:  # As for the profile "fast"; see lib/ring/token_profile.h.
         lines += [" interface {", "  linknumber: 0", "  knet_ping_interval: 200",
                   "  knet_ping_timeout: 500", " }"]
