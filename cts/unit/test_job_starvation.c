@@ -13,9 +13,14 @@
 #include "base/prng.h"
 #include "cts/unit/pick_world.h"
 
+/* The much slower sanitizer build runs a sample. */
+#ifndef SAMPLE_DIVISOR
+#define SAMPLE_DIVISOR 1
+#endif
+
 enum {
-    SEEDS = 250,
-    WIDE_SEEDS = 700,
+    SEEDS = 250 / SAMPLE_DIVISOR,
+    WIDE_SEEDS = 700 / SAMPLE_DIVISOR,
     TICKS = 300,
     TICK_MS = 1000,
     TASK_MS_MAX = 8000,
