@@ -81,6 +81,12 @@ stop_request_record(struct mu_runs *runs, uint64_t number)
     return true;
 }
 
+static void
+stop_request_remove(struct mu_runs *runs, uint64_t number)
+{
+    MU_KEEP_IF(stop, runs->stops.items, runs->stops.count, *stop != number);
+}
+
 /* If such a run has never started, a stop would lose its task. */
 static bool
 is_unadopted_once(const struct mu_core *core, const struct mu_runs *runs, uint64_t number)
@@ -217,7 +223,7 @@ run_start(struct mu_core *core, struct mu_runs *runs, const struct mu_job_run *r
 
     if (is_local_node(core, runs)) {
         /* A conditional stop might have had no effect, and must not suppress a later one. */
-        MU_KEEP_IF(stop, runs->stops.items, runs->stops.count, *stop != run->number);
+        stop_request_remove(runs, run->number);
         mu_core_add(core, MU_EFFECT_JOB_BEGIN)->job =
             (struct mu_effect_job){.run = mu_arena_copy(&core->scratch, run, sizeof(*run)),
                                    .job = job,
