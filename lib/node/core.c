@@ -450,14 +450,14 @@ has_work(const struct mu_state *state)
                                         !mu_remotes_is_retrying_connection(state, action->op.resource)));
 }
 
-/* Without fencing, a half never decides that a guest is lost. If no plan restarts its container,
- * nothing happens until the host returns or is confirmed to be off. */
+/* Beside an older release, a half without fencing never decides that a guest is lost. If no plan
+ * restarts its container, nothing happens until the host returns or is confirmed to be off. */
 static bool
 is_stranded_guest(const struct mu_state *state, const struct mu_state_node *node)
 {
     return node->is_remote && node->remote.kind != MU_REMOTE_KIND_REMOTE &&
            node->remote.retry_ms == 0 && state->config && !state->config->options.fencing_enabled &&
-           state->is_quorate && !mu_remotes_has_sole_quorum(state);
+           state->is_quorate && !mu_remotes_may_give_up(state, node);
 }
 
 bool

@@ -341,7 +341,7 @@ failed_attempt_handle(struct mu_apply *apply, struct mu_state_node *node,
         node_mark_down_or_unclean(apply, node, "it is still unreachable");
     }
     if (is_connection_awaited(node) && loss->cause != MU_LINK_CAUSE_NONE &&
-        mu_remotes_has_sole_quorum(state)) {
+        mu_remotes_may_give_up(state, node)) {
         remote->silences += loss->cause == MU_LINK_CAUSE_SILENT;
         if (are_attempts_exhausted(state, node)) {
             node_mark_down_or_unclean(
@@ -568,6 +568,18 @@ mu_apply_link_reports(struct mu_apply *apply, const struct mu_body_links *body)
     }
 }
 
+/* After a refusal, the number of a link can be ahead of the cluster's epoch. */
+static uint64_t
+next_link_epoch(const struct mu_state *state, uint32_t remote_id)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, remote_id);
+
+    return node && node->remote.link.epoch > state->epoch &&
+                   mu_state_level(state) >= MU_FEATURE_REMOTE_IN_USE
+               ? node->remote.link.epoch
+               : state->epoch;
+}
+
 void
 mu_apply_link_init_pending_op(struct mu_state *state, struct mu_pending_op *pending)
 {
@@ -579,7 +591,7 @@ mu_apply_link_init_pending_op(struct mu_state *state, struct mu_pending_op *pend
     } else if (mu_remotes_is_connection(state, &pending->agent)) {
         pending->remote_id = mu_state_remote_id(pending->op.resource);
         if (pending->task == MU_TASK_START || pending->task == MU_TASK_MIGRATE_FROM) {
-            pending->link_epoch = state->epoch;
+            pending->link_epoch = next_link_epoch(state, pending->remote_id);
         }
     }
 }
@@ -607,6 +619,20 @@ connection_stop_apply(struct mu_apply *apply, struct mu_state_node *node)
     }
     if (was_leaving) {
         mu_apply_touch(apply);
+    }
+}
+
+/* The node has a link with a higher number, from another partition. If that partition cannot have
+ * quorum, this one raises its own number. The number then hides the other link, so the node is
+ * probed as if its daemon had restarted. */
+static void
+refusal_apply(const struct mu_state *state, struct mu_state_node *node,
+              const struct mu_pending_op *pending)
+{
+    node->has_run = true;
+    if (mu_remotes_has_sole_quorum(state)) {
+        node->remote.link.epoch = mu_state_epoch_after(pending->link_epoch);
+        node->incarnation = 0;
     }
 }
 
@@ -645,9 +671,9 @@ mu_apply_link_result(struct mu_apply *apply, const struct mu_pending_op *pending
         node->remote.failure = mu_state_text(apply->state, loss.reason);
         return false;
     }
-    if (result->rc == MU_REMOTES_RC_IN_USE && mu_remotes_was_down(node) &&
+    if (result->rc == MU_REMOTES_RC_IN_USE && is_connection_awaited(node) &&
         mu_state_level(apply->state) >= MU_FEATURE_REMOTE_IN_USE) {
-        node->has_run = true;
+        refusal_apply(apply->state, node, pending);
     }
     failed_attempt_handle(apply, node, pending, &loss);
     return true;
@@ -770,14 +796,16 @@ mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms)
             node->remote.failed_ms = state->time_ms;
             is_retry_due = true;
         } else if (is_connection_awaited(node)) {
-            node->remote.failed_ms += is_decisive ? skipped_ms : elapsed_ms;
+            const bool may_give_up = is_decisive || mu_remotes_may_give_up(state, node);
+
+            node->remote.failed_ms += may_give_up ? skipped_ms : elapsed_ms;
             if (mu_remotes_was_down(node) &&
                 !mu_runner_may_plan(state, node->name, MU_TASK_START)) {
                 mu_apply_remote_down(apply, node, "its connection is not started");
                 is_retry_due = true;
-            } else if (is_decisive && is_connection_abandoned(state, node)) {
+            } else if (may_give_up && is_connection_abandoned(state, node)) {
                 node_mark_down_or_unclean(apply, node, "no member can run its connection");
-            } else if (is_decisive && has_become_overdue(state, node, elapsed_ms - skipped_ms)) {
+            } else if (may_give_up && has_become_overdue(state, node, elapsed_ms - skipped_ms)) {
                 is_retry_due = true;
             }
         }

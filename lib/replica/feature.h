@@ -118,10 +118,12 @@ enum {
     MU_FEATURE_FROZEN_MIGRATION = 10,
     /* A confirmation that lets a half store changes starts a generation; see doubt.h. */
     MU_FEATURE_CONFIRMED_HALF = 10,
-    /* A remote node that reports a newer connection no longer counts as down. */
+    /* A remote node that reports a newer connection is taken over, and does not count as down. */
     MU_FEATURE_REMOTE_IN_USE = 10,
     /* A second forced start does not reuse the numbers of job runs. */
     MU_FEATURE_EPOCH_CARRY = 10,
+    /* Without fencing, lost nodes do not hold up the recovery of a guest. */
+    MU_FEATURE_UNFENCED_GUEST = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

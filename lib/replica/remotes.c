@@ -197,6 +197,21 @@ mu_remotes_has_sole_quorum(const struct mu_state *state)
 }
 
 bool
+mu_remotes_is_unfenced_guest(const struct mu_state *state, const struct mu_state_node *node)
+{
+    return node->is_remote && node->remote.kind != MU_REMOTE_KIND_REMOTE && state->config &&
+           !state->config->options.fencing_enabled &&
+           mu_state_level(state) >= MU_FEATURE_UNFENCED_GUEST;
+}
+
+bool
+mu_remotes_may_give_up(const struct mu_state *state, const struct mu_state_node *node)
+{
+    return mu_remotes_is_unfenced_guest(state, node) ? state->is_quorate
+                                                     : mu_remotes_has_sole_quorum(state);
+}
+
+bool
 mu_remotes_may_hold_lease(const struct mu_state_node *node)
 {
     return node->remote.lease_wait_ms > 0 && node->remote.lease_end_ms == 0 &&

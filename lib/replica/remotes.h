@@ -89,6 +89,13 @@ bool mu_remotes_has_unmanaged(const struct mu_state *state, const struct mu_stat
 /* Returns whether this partition has quorum, and no other one can have it. */
 bool mu_remotes_has_sole_quorum(const struct mu_state *state);
 
+/* Returns whether 'node' is a guest in a cluster without fencing. Such a cluster assumes that lost
+ * nodes run nothing, which includes the guest's container. */
+bool mu_remotes_is_unfenced_guest(const struct mu_state *state, const struct mu_state_node *node);
+
+/* Returns whether this partition may decide that the unreachable 'node' is unclean. */
+bool mu_remotes_may_give_up(const struct mu_state *state, const struct mu_state_node *node);
+
 /* Returns whether 'node' was armed, has no link, and the end of its lease is not known yet. */
 bool mu_remotes_may_hold_lease(const struct mu_state_node *node);
 

@@ -774,6 +774,8 @@ bool
 mu_safety_may_run(const struct mu_state *state, const char *resource,
                   const struct mu_state_node *except)
 {
+    const bool ignores_lost = except && except->state == MU_NODE_STATE_UNCLEAN &&
+                              mu_remotes_is_unfenced_guest(state, except);
     struct subject subject = subject_make(state, resource);
 
     subject.is_probed_in_part = false; /* Callers decide once, and no probe might follow. */
@@ -781,7 +783,8 @@ mu_safety_may_run(const struct mu_state *state, const char *resource,
         const struct mu_state_node *node = &state->nodes[i];
         enum mu_hold hold;
 
-        if (node == except || node->state == MU_NODE_STATE_DOWN) {
+        if (node == except || node->state == MU_NODE_STATE_DOWN ||
+            (ignores_lost && node->state == MU_NODE_STATE_UNCLEAN)) {
             continue;
         }
         hold = subject_hold(state, node, &subject);

@@ -35,7 +35,8 @@ bool mu_safety_holds_any(const struct mu_state *state, const struct mu_state_nod
  * that is probed everywhere. */
 void mu_safety_keep_probed(const struct mu_state *state, bool *is_probed);
 
-/* Tells whether 'resource' might run on any node but 'except', which can be null. */
+/* Tells whether 'resource' might run on any node but 'except', which can be null. If that is an
+ * unclean guest and fencing is disabled, other unclean nodes do not count either. */
 bool mu_safety_may_run(const struct mu_state *state, const char *resource,
                        const struct mu_state_node *except);
 

@@ -210,16 +210,16 @@ mu_show_remote_confirm_command(const struct mu_status_context *context, uint32_t
                             : "only if you have verified that it is powered off");
 }
 
-/* Returns a missing member that keeps this partition from giving up remote nodes, or null. */
+/* Returns a missing member that keeps this partition from giving up 'node', or null. */
 static const struct mu_state_node *
-find_missing_voter(const struct mu_state *state)
+find_missing_voter(const struct mu_state *state, const struct mu_state_node *node)
 {
     const struct mu_state_node *voter = NULL;
 
     while ((voter = mu_remotes_next_voter(state, voter))) {
         if (!mu_state_find_member(state, voter->id) && voter->state != MU_NODE_STATE_DOWN &&
             !mu_state_is_left_alone(voter)) {
-            return mu_remotes_has_sole_quorum(state) ? NULL : voter;
+            return mu_remotes_may_give_up(state, node) ? NULL : voter;
         }
     }
     return NULL;
@@ -231,7 +231,7 @@ add_next_step(const struct mu_status_context *context, const struct mu_state_nod
               struct mu_diagnostic *problem, struct mu_arena *arena)
 {
     const struct mu_state *state = context->state;
-    const struct mu_state_node *rival = find_missing_voter(state);
+    const struct mu_state_node *rival = find_missing_voter(state, node);
     bool is_fenced = !state->config || state->config->options.fencing_enabled;
 
     if (!state->is_quorate) {
