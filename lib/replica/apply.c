@@ -472,6 +472,7 @@ complete_epoch_update(struct mu_state *state)
         return;
     }
     state->complete_epoch = is_encoded ? state->epoch : 0;
+    state->complete_view = mu_state_level(state) >= MU_FEATURE_SILENT_QUORUM ? state->view : 0;
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         state->nodes[i].is_newly_down = false;
     }

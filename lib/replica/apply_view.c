@@ -273,6 +273,9 @@ level_settle(struct mu_state *state)
     if (mu_state_level(state) < MU_FEATURE_SUPERSEDED_INDEX) {
         state->superseded_index = 0;
     }
+    if (mu_state_level(state) < MU_FEATURE_SILENT_QUORUM) {
+        state->complete_view = 0;
+    }
     if (mu_state_level(state) < MU_FEATURE_PAUSE) {
         state->pause_ms = 0;
     }

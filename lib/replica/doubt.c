@@ -81,6 +81,20 @@ mu_doubt_is_quorum_silent(const struct mu_state *state, const struct mu_body_vie
                   mu_state_is_voter(node) && node->state == MU_NODE_STATE_DOWN);
 }
 
+/* A daemon that joined later shows nothing: its node might have been reset, or counted as down. */
+static bool
+has_surviving_member(const struct mu_state *state, const struct mu_body_view *view)
+{
+    for (uint32_t i = 0; i < view->members_count; i++) {
+        const struct mu_state_node *node = mu_state_find_node(state, view->members[i].node_id);
+
+        if (node && !view->members[i].is_joiner && node->joined_view <= state->complete_view) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The others had to fence this partition before they could start anything. A node survives the
  * expiry of its lease if it is idle, and it always survives a fencing from the storage. */
 static bool
@@ -88,7 +102,8 @@ could_others_proceed(const struct mu_state *state, const struct mu_body_view *vi
 {
     return MU_ANY(id, view->doubted_nodes, view->doubted_nodes_count, *id == view->source_id) ||
            (could_voter_have_run(state, view) &&
-            (has_silent_node(view) || mu_fence_has_unfencing_device(state)));
+            (has_silent_node(view) || mu_fence_has_unfencing_device(state) ||
+             !has_surviving_member(state, view)));
 }
 
 static bool

@@ -58,7 +58,7 @@ enum mu_link_cause { /* Why a link has ended, or could not be made. */
 /* What only a remote node has; see remotes.h. Texts are empty when unknown. */
 struct mu_state_remote {
     enum mu_remote_kind kind;
-    struct mu_state_link link; /* The newest that was up; it stands while 'executor_id' is set. */
+    struct mu_state_link link; /* It is up while 'executor_id' is set; the next is higher. */
     uint64_t released;         /* Counts the operations that were released for the node. */
     uint32_t processors;
     const char *version;       /* Of its daemon. */
@@ -501,6 +501,7 @@ struct mu_state {
     int32_t agent_change_call_id; /* Later results of former agents are of such operations. */
     uint64_t superseded_index;    /* The older configuration of an unfenced voter, or 0. */
     uint64_t complete_epoch;      /* The newest in which this state was complete. */
+    uint64_t complete_view;       /* The number of the newest such view. */
     struct mu_state_unproven unproven;
     struct mu_state_duration *durations;
     uint32_t durations_count;

@@ -652,6 +652,7 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
         mu_archive_u32(archive, &state->pause_ms);
     }
     if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_SILENT_QUORUM)) {
+        mu_archive_u64(archive, &state->complete_view);
         for (uint32_t i = 0; i < state->nodes_count; i++) {
             if (mu_state_is_voter(&state->nodes[i])) {
                 mu_archive_bool(archive, &state->nodes[i].is_doubted);
