@@ -2,7 +2,7 @@
 /* Conflicts: a configuration on this disk that the cluster's history does not
  * contain.
  *
- * After forced operation two disks can hold different acknowledged histories.
+ * After changes without a majority, two disks can hold different acknowledged histories.
  * The one that loses is written to a file before it is replaced (storage.c),
  * and proposed as a revision that never comes into force. Invariant: it is
  * neither lost nor applied. */
@@ -114,8 +114,8 @@ mu_conflict_record_lost_jobs(struct mu_core *core, uint32_t count)
     if (count > 0) {
         core->force.lost_jobs = (struct mu_core_lost_jobs){.count = count};
         mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_CONFIG,
-                      "unfinished jobs on this node are unknown to the cluster after a forced "
-                      "start (%u); they are saved in the conflict/ subdirectory of the state "
+                      "the cluster has continued without unfinished jobs that this node had "
+                      "stored (%u); they are saved in the conflict/ subdirectory of the state "
                       "directory",
                       count);
     }

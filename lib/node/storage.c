@@ -401,11 +401,14 @@ mu_storage_compare(struct mu_core *core)
 {
     uint64_t own = mu_state_epoch_generation(core->storage.record.place.epoch);
     uint64_t theirs = mu_state_epoch_generation(core->state.epoch);
+    /* Histories fork only where nodes have stored changes without a majority. */
+    const bool may_have_forked =
+        own != 0 || theirs != 0 || core->storage.promised_count < mu_state_majority(&core->state);
     struct record record = {0};
 
     /* Beside 0.2, release 0.3 changed the job table without a batch; this disk might lack it. */
     core->storage.is_record_due |= core->state.jobs.decided > 0;
-    if ((own == 0 && theirs == 0) || core->storage.record.bytes.size == 0 ||
+    if (!may_have_forked || core->storage.record.bytes.size == 0 ||
         !mu_body_decode(&core->scratch, core->storage.record.bytes, record_visit, &record)) {
         return;
     }
