@@ -197,14 +197,38 @@ timeout_set(struct mu_core *core, const struct mu_agents *agents,
     run->request.timeout_ms = pending->timeout_ms;
 }
 
+static struct mu_agents_delay *
+delay_find(const struct mu_agents *agents, uint64_t op_id)
+{
+    return MU_FIND(item, agents->delays.items, agents->delays.count, item->op_id == op_id);
+}
+
+/* The start-delay of local work passes here instead of in the agent runner, because quorum or the
+ * lease can be lost meanwhile. */
+static void
+delay_begin(struct mu_core *core, struct mu_agents *agents, uint64_t op_id, int64_t delay_ms)
+{
+    struct mu_agents_delay *delay = MU_FIND(item, agents->delays.items, agents->delays.count,
+                                            !mu_state_find_pending_op(&core->state, item->op_id));
+
+    if (!delay) {
+        delay = mu_vec_add(&core->execution.arena, &agents->delays);
+    }
+    *delay = (struct mu_agents_delay){op_id, mu_instant_after(core->now, delay_ms)};
+    mu_agents_add_op_id(core, &agents->deferred, op_id);
+}
+
 static void
 launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_op *flight)
 {
+    const struct mu_agents_delay *delay = delay_find(agents, flight->op_id);
     struct mu_core_exec *exec;
     struct mu_link_do run;
     uint32_t primitive;
 
-    if (!is_admitted(core, agents, flight) || !mu_execution_is_lease_fresh(core) ||
+    if ((delay && !mu_instant_is_due(delay->end, core->now) &&
+         mu_safety_may_begin(&core->state, flight)) ||
+        !is_admitted(core, agents, flight) || !mu_execution_is_lease_fresh(core) ||
         !way_clear(core, agents, flight)) {
         mu_agents_add_op_id(core, &agents->deferred, flight->op_id);
         return;
@@ -224,6 +248,13 @@ launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_o
     exec->op_id = flight->op_id;
     exec->is_inherited = mu_execution_is_inherited(agents, flight);
     run = mu_agents_prepare_request(core, agents, exec, primitive);
+    if (delay) {
+        run.request.delay_ms = 0;
+    } else if (run.request.delay_ms > 0 && !agents->link && mu_work_is_activating_op(flight)) {
+        exec->exec_id = 0;
+        delay_begin(core, agents, flight->op_id, run.request.delay_ms);
+        return;
+    }
     run.sequence = flight->sequence;
     run.request.agent_class = mu_names_agent_class(flight->agent.class_name);
     run.request.provider = *flight->agent.provider ? flight->agent.provider : NULL;
@@ -628,6 +659,7 @@ mu_execution_disown(struct mu_core *core)
         core->execution.moved.items[i].is_told = false;
     }
     core->execution.local.deferred.count = 0;
+    core->execution.local.delays.count = 0;
     core->execution.local.probed.count = 0;
     core->execution.local.found_running.count = 0;
     core->execution.local.unheard.count = 0;
@@ -725,6 +757,11 @@ mu_execution_deadline(const struct mu_core *core, const struct mu_agents *agents
         if (is_monitor_of(exec, exec->op.resource) &&
             !mu_instant_is_due(yields_at(core, exec), core->now)) {
             deadline = mu_instant_min(deadline, yields_at(core, exec));
+        }
+    }
+    for (size_t i = 0; i < agents->delays.count; i++) {
+        if (!mu_instant_is_due(agents->delays.items[i].end, core->now)) {
+            deadline = mu_instant_min(deadline, agents->delays.items[i].end);
         }
     }
     return deadline;
