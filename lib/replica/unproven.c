@@ -312,7 +312,9 @@ shows_running(const struct mu_state_history *entry)
 {
     return entry->status == MU_OP_STATUS_DONE &&
            (mu_status_rc_is_running(entry->rc) || entry->rc == MU_RC_HEALTH_CHECK) &&
-           mu_names_is_among(entry->op.name, "start monitor promote migrate_from");
+           mu_names_is_among(entry->op.name, entry->rc == MU_RC_PROMOTED
+                                                 ? "monitor"
+                                                 : "start monitor promote migrate_from");
 }
 
 static bool
@@ -545,12 +547,14 @@ awaits_monitor(const struct mu_state *state, const struct mu_state_history *entr
 }
 
 /* A script that ignores the action "status" reports its resource as running on every node. So
- * probes prove an agent only if it has also found the resource stopped somewhere. */
+ * probes prove an agent only if it has also found the resource in another role somewhere. */
 static bool
 have_probes_differed(const struct mu_state *state, const char *resource)
 {
     bool is_running = false;
     bool is_stopped = false;
+    bool is_promoted = false;
+    bool is_unpromoted = false;
 
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_history *last =
@@ -560,9 +564,11 @@ have_probes_differed(const struct mu_state *state, const char *resource)
             !mu_evidence_is_presumed(state, last) && !mu_evidence_has_former_agent(state, last)) {
             is_running |= shows_running(last);
             is_stopped |= last->rc == MU_RC_NOT_RUNNING;
+            is_promoted |= last->rc == MU_RC_PROMOTED;
+            is_unpromoted |= last->rc == MU_RC_OK;
         }
     }
-    return is_running && is_stopped;
+    return (is_running && is_stopped) || (is_promoted && is_unpromoted);
 }
 
 /* With resource-discovery, a node might never be probed. */
@@ -621,7 +627,7 @@ has_earlier_monitor(const struct mu_state *state, const char *resource)
     return false;
 }
 
-/* Returns whether a script that always exits 0 would have given the result of this monitor too,
+/* Returns whether a script with a constant answer would have given this monitor's result too,
  * without any start. Neither a clone nor a single node has another probe to expose such a script.
  */
 static bool
@@ -630,8 +636,10 @@ repeats_probe(const struct mu_state *state, const struct mu_state_history *entry
     const struct mu_state_history *last =
         mu_evidence_find_last_op(state, entry->node_id, entry->op.resource);
 
-    return entry->op.interval_ms > 0 && entry->rc != MU_RC_PROMOTED && last &&
-           last->rc != MU_RC_NOT_RUNNING && !mu_names_is_among(last->op.name, "start migrate_from");
+    return entry->op.interval_ms > 0 && last && last->rc != MU_RC_NOT_RUNNING &&
+           !mu_names_is_among(last->op.name, "start migrate_from") &&
+           (entry->rc != MU_RC_PROMOTED || last->rc == MU_RC_PROMOTED ||
+            mu_text_equal(last->op.name, "demote"));
 }
 
 /* Other exit codes mean that the agent or its configuration is broken. */
