@@ -53,6 +53,7 @@ input_make(struct mu_sim *sim, uint32_t node)
     return (struct mu_procedure_input){
         .state = mu_core_get_state(core),
         .is_idle = mu_core_is_idle(core),
+        .is_submitting = mu_core_is_submitting_config(core),
         .is_coordinator = mu_core_get_coordinator(core) == node,
         .loads = mu_core_loads(core, &sim->checks.scratch, mu_sim_node_now(sim, node)),
         .reviewed_ms = sim->procedures.runners[node].reviewed_ms};

@@ -52,6 +52,7 @@ input_make(const struct mu_procedure_runner *runner, struct mu_arena *arena)
 
     return (struct mu_procedure_input){.state = mu_core_get_state(core),
                                        .is_idle = mu_core_is_idle(core),
+                                       .is_submitting = mu_core_is_submitting_config(core),
                                        .is_coordinator = mu_core_get_coordinator(core) ==
                                                          mu_core_get_node_id(core),
                                        .loads = mu_core_loads(core, arena, mu_clock_now()),

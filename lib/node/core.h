@@ -96,6 +96,8 @@ uint32_t mu_core_find_substitute(const struct mu_core *core);
 /* True when nothing is in flight and the newest plan for the current state is
  * empty. */
 bool mu_core_is_idle(const struct mu_core *core);
+/* Returns whether a configuration change of this node is pending, even if it is not proposed yet. */
+bool mu_core_is_submitting_config(const struct mu_core *core);
 /* True after repeated failures of this daemon or of the coordinator's, or if this node coordinates
  * and its plan exceeds a limit. mu_sched_plan() is still safe, and sets plan->suspension. */
 bool mu_core_is_planning_suspended(const struct mu_core *core);

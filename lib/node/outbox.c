@@ -545,3 +545,10 @@ mu_outbox_add_join_view(struct mu_core *core, const struct mu_body_view *view,
         (struct mu_core_join_view){view->source_id, sequence, view->number,
                               view->previous, core->outbox.held.count};
 }
+
+bool
+mu_core_is_submitting_config(const struct mu_core *core)
+{
+    return MU_ANY(one, core->outbox.entries.items, core->outbox.entries.count,
+                  one->type == MU_MSG_CONFIG && !one->is_done);
+}

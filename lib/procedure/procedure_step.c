@@ -152,7 +152,8 @@ drill_step(struct mu_arena *arena, const struct mu_procedure_input *input)
     struct mu_procedure_step step = {0};
     enum mu_drill_step result;
 
-    if (state->proposal.is_present && !state->proposal.is_jobs) {
+    /* An edit that arrived after the next step would look like a user's override. */
+    if (input->is_submitting || (state->proposal.is_present && !state->proposal.is_jobs)) {
         return step;
     }
     result = mu_drill_step(arena, &facts, &next.drill);

@@ -21,6 +21,7 @@ struct mu_procedure_input {
     const struct mu_snapshot *snapshot; /* Of 'state'. Only mu_procedure_step() needs it. */
     struct mu_audit_facts facts;        /* Likewise. */
     bool is_idle;                       /* As mu_core_is_idle(). */
+    bool is_submitting;                 /* As mu_core_is_submitting_config(). */
     bool is_coordinator;
     struct mu_loads loads;
     int64_t reviewed_ms; /* That of this node's last valid step, or 0. */
