@@ -338,6 +338,9 @@ has_next_stage(struct mu_sim *sim)
 {
     const struct mu_state *state = mu_core_get_state(sim->nodes[mu_check_live_observer(sim)].core);
 
+    if (sim->survivor.node == 0) {
+        mu_sim_survivor_check_kept(sim, state);
+    }
     if (mu_sim_survivor_is_active(sim) && mu_sim_survivor_advance(sim)) {
         return true;
     }

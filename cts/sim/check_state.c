@@ -194,6 +194,7 @@ mu_check_state_step(struct mu_sim *sim, uint32_t node)
      * given up for one that was newer, and is gone, too. */
     sim->checks.was_state_lost |=
         state->position == 1 && sim->checks.newest_epoch > 0;
+    mu_sim_survivor_note_confirmation(sim, state);
     mu_check_rings_step(sim, node, state);
     mu_sim_unproven_check(sim, state);
     mu_check_repeats_plan(sim, node, state);

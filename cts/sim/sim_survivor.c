@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "cts/sim/sim.h"
 #include "replica/fence_lease.h"
 #include "replica/state.h"
@@ -69,6 +70,21 @@ mu_sim_survivor_fork(struct mu_sim *sim)
     checks->passed_over = 0;
     memset(checks->versions, 0, sizeof(checks->versions));
     memset(checks->revisions, 0, sizeof(checks->revisions));
+}
+
+void
+mu_sim_survivor_note_confirmation(struct mu_sim *sim, const struct mu_state *state)
+{
+    const struct mu_check_acked *acked = &sim->checks.acked;
+
+    if (state->config_index >= acked->index || state->is_forced ||
+        2 * state->members_count != mu_state_count_voters(state) ||
+        mu_state_epoch_generation(state->epoch) <= mu_state_epoch_generation(acked->epoch)) {
+        return;
+    }
+    if (MU_ANY(node, state->nodes, state->nodes_count, node->is_confirmed_off)) {
+        mu_sim_survivor_fork(sim);
+    }
 }
 
 static bool
@@ -255,6 +271,16 @@ is_in_log(struct mu_sim *sim, const struct mu_state *state, uint32_t version)
     return false;
 }
 
+void
+mu_sim_survivor_check_kept(struct mu_sim *sim, const struct mu_state *state)
+{
+    const uint32_t version = sim->survivor.acked_version;
+
+    if (version > 0 && !is_in_log(sim, state, version)) {
+        mu_sim_fail(sim, "F2: version %" PRIu32 " was acknowledged, and is not kept", version);
+    }
+}
+
 /* The exception to S1; see sim_survivor.h. */
 static void
 boot_blind_majority(struct mu_sim *sim)
@@ -314,9 +340,6 @@ mu_sim_survivor_advance(struct mu_sim *sim)
         return true;
     }
     self->is_over = true;
-    if (self->acked_version > 0 && !is_in_log(sim, state, self->acked_version)) {
-        mu_sim_fail(sim, "F2: version %" PRIu32 " was acknowledged, and is not kept",
-                    self->acked_version);
-    }
+    mu_sim_survivor_check_kept(sim, state);
     return false;
 }

@@ -26,6 +26,7 @@
 #include <stdint.h>
 
 struct mu_sim;
+struct mu_state;
 
 struct mu_sim_survivor {
     uint32_t node;            /* 0: not chosen yet, or not in this run. */
@@ -47,6 +48,12 @@ void mu_sim_survivor_begin(struct mu_sim *sim);
 /* The operator accepts that the cluster continues from one disk, without what only the others
  * know. F2 takes over from the checks of a single history. */
 void mu_sim_survivor_fork(struct mu_sim *sim);
+
+/* The same holds if the operator has confirmed to an outdated half that the other half is off. */
+void mu_sim_survivor_note_confirmation(struct mu_sim *sim, const struct mu_state *state);
+
+/* Checks F2's revision log. All nodes must have returned since the fork. */
+void mu_sim_survivor_check_kept(struct mu_sim *sim, const struct mu_state *state);
 
 /* The cluster is not well: the operator gives the next command, if one is due.
  */
