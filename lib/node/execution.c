@@ -218,6 +218,22 @@ delay_begin(struct mu_core *core, struct mu_agents *agents, uint64_t op_id, int6
     mu_agents_add_op_id(core, &agents->deferred, op_id);
 }
 
+/* An operation that lacks quorum is refused at once, so that it holds up no stop. */
+static bool
+is_delay_running(const struct mu_core *core, const struct mu_agents_delay *delay,
+                 const struct mu_pending_op *pending)
+{
+    return !mu_instant_is_due(delay->end, core->now) &&
+           (core->state.is_quorate || mu_safety_may_begin(&core->state, pending));
+}
+
+static bool
+is_agent_configured(const struct mu_state *state, const struct mu_pending_op *pending)
+{
+    return mu_state_find_primitive(state->config, pending->op.resource) != MU_CONFIG_NONE &&
+           !mu_evidence_is_other_agent(state->config, pending->op.resource, &pending->agent);
+}
+
 static void
 launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_op *flight)
 {
@@ -226,8 +242,11 @@ launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_o
     struct mu_link_do run;
     uint32_t primitive;
 
-    if ((delay && !mu_instant_is_due(delay->end, core->now) &&
-         mu_safety_may_begin(&core->state, flight)) ||
+    if (delay && !is_agent_configured(&core->state, flight)) {
+        mu_execution_refuse(core, flight->op_id);
+        return;
+    }
+    if ((delay && is_delay_running(core, delay, flight)) ||
         !is_admitted(core, agents, flight) || !mu_execution_is_lease_fresh(core) ||
         !way_clear(core, agents, flight)) {
         mu_agents_add_op_id(core, &agents->deferred, flight->op_id);
