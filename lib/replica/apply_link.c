@@ -631,7 +631,13 @@ refusal_apply(const struct mu_state *state, struct mu_state_node *node,
 {
     node->has_run = true;
     if (mu_remotes_has_sole_quorum(state)) {
-        node->remote.link.epoch = mu_state_epoch_after(pending->link_epoch);
+        const uint64_t step = mu_state_epoch_after(0);
+        const uint32_t attempts = node->remote.attempts;
+
+        /* The steps grow, because the other number is unknown and only a few attempts are left. */
+        node->remote.link.epoch =
+            pending->link_epoch +
+            (step << 2 * (attempts < DOUBLINGS_MAX ? attempts : DOUBLINGS_MAX));
         node->incarnation = 0;
     }
 }
