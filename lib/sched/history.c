@@ -578,12 +578,14 @@ priority_add(struct mu_sched *sched, struct mu_sched_node *node, int32_t priorit
     }
 }
 
-/* Removed remote nodes are connected only to be emptied, and perhaps never at the same time. The
- * stop of a removed resource on one of them must therefore not wait for another. */
+/* The stop of a removed resource does not wait for a node that might never be connected in time:
+ * removed remote nodes are connected only to be emptied, and unclean ones can stay unreachable. */
 static bool
 is_kept_by_held_node(const struct mu_sched_resource *resource, const struct mu_sched_node *node)
 {
-    return node->is_held && !(resource->config == MU_STATE_NONE && node->status->is_orphaned);
+    return node->is_held &&
+           !(resource->config == MU_STATE_NONE &&
+             (node->status->is_orphaned || node->status->remote_state == MU_REMOTE_STATE_UNCLEAN));
 }
 
 void
