@@ -306,7 +306,7 @@ compare_view(struct pass *pass)
     struct link link;
     char text[256];
 
-    if (pass->diff.has_new_view) {
+    if (pass->diff.has_new_view && pass->state->view > 0) {
         mu_text_format(text, sizeof(text),
                        "membership change %" PRIu64 ": %" PRIu32 " member%s, %s",
                        pass->state->view, pass->state->members_count,
@@ -426,6 +426,7 @@ is_declared_down(const struct pass *pass, const struct mu_state_node *node)
         }
     }
     return mu_state_is_voter(node) && node->state == MU_NODE_STATE_DOWN && node->was_fenced &&
+           (node->is_confirmed_off || mu_state_level(pass->state) < MU_FEATURE_CONFIRMED_OFF) &&
            node->since_ms + SAME_TIME_MS >= pass->history->looked_wall_ms;
 }
 
