@@ -241,7 +241,7 @@ class Node(Case):
         self.wait(lambda: "reset" in self.device.requests)
         self.wait(lambda: "danger=2" in self.notes())
         self.reboot()
-        cause = r"\d{4}-\S+Z: its lease of 3500 ms .* witness: no answer on UDP port 5416"
+        cause = r"\d{4}-\S+Z: its self-fencing lease \(3500 ms\) .* witness: no answer on UDP port 5416"
         self.assertRegex(self.status(), f"(?m)^last-reset: {cause}")
         self.wait_log("this node was reset by self-fencing at 2")
         self.wait(lambda: "last_reset=2" in self.notes())

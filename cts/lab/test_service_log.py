@@ -183,7 +183,7 @@ class Cluster(ConsoleTest):
         self.console.go("")
         self.lab.cut("node1")
         self.console.wait_text("#problems", "Unclean")
-        self.assertIn("not online", self.log_of("node1"))
+        self.assertIn("offline or unclean", self.log_of("node1"))
         self.console.wait("!/Confirm power-off|clearstate/.test(document.querySelector('#problems').textContent)")
         self.lab.run("node2", "touch", "/run/fail")
         self.console.wait_text("#problems", "no route to the BMC")

@@ -1185,7 +1185,8 @@ START_TEST(a_node_that_cannot_be_fenced_has_the_failure_of_its_device)
 {
     ((struct mu_config *)(uintptr_t)state.config)->options.fencing_enabled = true;
     ck_assert_str_eq(problem_field("fencing", "text"),
-                     "node1 cannot currently be fenced: fence device power has not been started");
+                     "node1 cannot currently be fenced: "
+                     "fence device power is not running on an online node");
     fail_web();
     histories[0].op.resource = "power";
     histories[0].exit_reason = "cannot log in";

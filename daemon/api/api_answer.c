@@ -334,9 +334,10 @@ answer_timeline(struct mu_api *api, const struct mu_api_call *call)
     if (one) {
         mu_api_respond(api, call->client, one);
     } else {
-        mu_api_respond_error(api, call->client, -ENOENT,
-                             "timeline not found on this node; run \"muster history\" to list the "
-                             "failovers and events, or \"muster history --node NODE\"");
+        mu_api_respond_error(
+            api, call->client, -ENOENT,
+            "this node has no record of such a failover; run \"muster history\" to list the "
+            "failovers and events, or \"muster history --node NODE\"");
     }
 }
 

@@ -348,6 +348,10 @@ held_text(const struct mu_why *why, uint32_t node)
             rival = !one->is_member && one->expected == MU_EXPECTED_MEMBER ? one->name : rival;
         }
     }
+    if (rival && !why->snapshot->is_quorate) {
+        return mu_text_make(why->arena, "%s is not connected, and recovery waits for quorum",
+                            node_name(why, node));
+    }
     if (rival && lead <= 0) {
         return mu_text_make(why->arena,
                             "%s is not connected, and recovery waits until %s is fenced or "

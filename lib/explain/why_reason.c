@@ -736,7 +736,7 @@ state_text(const struct mu_why *why, const struct mu_plan_reason *reason)
         [MU_REASON_PREREQUISITE] = "that node is ordered to start after it",
         [MU_REASON_RECONNECT] = "the remote node is unreachable; waiting to retry the connection",
         [MU_REASON_LEAVING] = "its remote node is shutting down",
-        [MU_REASON_AVOIDED] = "this node has just failed to reach the remote node",
+        [MU_REASON_AVOIDED] = "its last connection to the remote node failed or was lost",
     };
 
     if (reason->kind == MU_REASON_UNMANAGED) {

@@ -73,8 +73,7 @@ missed_renewal_describe(struct mu_guard *guard)
 {
     int64_t since_ms = guard->memory.deadline_ms - lease_ms(guard) + 1;
 
-    return mu_text_make(&guard->scratch,
-                        "its lease of %lld ms (self-fencing-outage + 0.5 s) was not renewed: %s",
+    return mu_text_make(&guard->scratch, "its self-fencing lease (%lld ms) was not renewed: %s",
                         (long long)lease_ms(guard),
                         guard->now_ms - guard->holder.stamp_ms > DANGER_MS
                             ? "muster-guard or the whole machine was stalled"
@@ -105,7 +104,7 @@ lease_expire(struct mu_guard *guard, const char *cause)
     memory->lease_id = memory->lease_id == UINT64_MAX ? 1 : memory->lease_id + 1;
     memory->has_lapsed = true;
     mu_guard_trace(guard, MU_TRACE_WARNING,
-                   "this node has lost its lease, and is not reset because it runs nothing; %s",
+                   "this node cannot start resources, but needs no reset because it is idle; %s",
                    cause);
 }
 

@@ -28,7 +28,7 @@ voter_no_grant_explain(const struct mu_guard *guard, uint32_t voter, int64_t sin
         return NULL;
     }
     if (link->replied_ms >= since_ms && link->grant == MU_GUARD_BLOCKED) {
-        return mu_text_make(arena, "withholds the lease because node \"%s\" is fencing this node",
+        return mu_text_make(arena, "renewal refused because node \"%s\" is fencing this node",
                             mu_guard_voter_name(guard, link->blocker_id, arena));
     }
     if (link->replied_ms >= since_ms) {

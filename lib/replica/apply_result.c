@@ -245,7 +245,7 @@ result_trace(struct mu_apply *apply, const struct mu_state_history *entry,
         entry->op.resource, about.node,
         result->end == MU_OP_END_TIMEOUT
             ? "timed out"
-            : mu_text_make(apply->scratch, "exit code %d", result->rc),
+            : mu_text_make(apply->scratch, "exit code %d (%s)", result->rc, mu_names_rc(result->rc)),
         has_reason ? ", " : "",
         has_reason ? result->reason : "");
 }

@@ -51,7 +51,7 @@ device_failure_reason(const struct mu_state *state, const char *device, struct m
                                                     *reason ? ": " : "", reason)));
         }
     }
-    return mu_text_make(arena, "fence device %s has not been started", device);
+    return mu_text_make(arena, "fence device %s is not running on an online node", device);
 }
 
 static const char no_device[] = "no enabled fence device can fence this node";

@@ -108,7 +108,7 @@ drills_assess(const json_t *drill, struct mu_arena *arena)
     const json_t *counts = json_object_get(drill, "counts");
 
     if (!counts) {
-        return (struct result){STATE_UNKNOWN, "no drill has tested the standby nodes"};
+        return (struct result){STATE_UNKNOWN, "no drill has tested the failover nodes"};
     }
     if (is_positive(counts, "failed")) {
         return (struct result){STATE_FAILED, "a node cannot take over a resource"};
@@ -150,7 +150,8 @@ site_loss_assess(const struct mu_readiness_input *input, struct mu_arena *arena)
     const int64_t armed = mu_field_number(summary, "armed");
 
     if (!mu_rooms_can_split_evenly(input->voters_count)) {
-        return (struct result){STATE_OFF, "applies to an even number of four or more nodes"};
+        return (struct result){STATE_OFF,
+                               "two server rooms are checked only with 4, 6, 8, ... nodes"};
     }
     if (input->rooms_missing) {
         return (struct result){STATE_OFF, mu_text_make(arena,

@@ -156,7 +156,7 @@ mu_show_remote_list_fencing(const struct mu_state *state, struct mu_arena *arena
             fencing[node - state->nodes] = mu_text_make(
                 arena, "fencing %s; its resources are recovered when fencing succeeds",
                 fence->rounds > 0                   ? "has failed and is being retried"
-                : mu_show_is_by_lease(state, fence) ? "waits until its watchdog must have reset it"
+                : mu_show_is_by_lease(state, fence) ? "is waiting for the node's lease to expire"
                                                     : "is in progress");
         }
     }

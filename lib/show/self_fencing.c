@@ -242,7 +242,7 @@ mu_self_fencing_describe_wait(const struct mu_leases *leases, const char *target
         wait_ms = mu_leases_get_times(leases, i).failover_ms;
         return wait_ms == 0
                    ? "the expiry of its lease"
-                   : mu_text_make(arena, "the expiry of its lease, %s after its last grant",
+                   : mu_text_make(arena, "the expiry of its lease, %s after the last renewal",
                                   mu_seconds_format(arena, wait_ms));
     }
     return NULL;

@@ -545,7 +545,7 @@ judge_presence(const struct mu_machine *machine, struct mu_diagnostics *findings
                        machine->is_member ? "did not respond in time" : "is not connected");
     } else if (machine->is_unclean) {
         mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node, NULL,
-                       "the node is unclean: it is not a cluster member until it has been fenced "
+                       "the node is unclean: it cannot run resources until it has been fenced "
                        "and has rejoined")
             ->remedies.command = "muster status";
     } else if (!machine->is_member) {

@@ -441,10 +441,12 @@ pause_print(struct mu_arena *arena, const struct mu_pause_limit *pause)
 {
     if (pause->pause_ms > 0) {
         mu_output_format("A node survives a pause of %s; a failover begins after about %s.\n"
-                         "  limited by the %s on %s; for a longer pause, %s\n\n",
+                         "  limited by the %s on %s; to tolerate a longer pause, %s\n\n",
                          mu_seconds_format(arena, pause->pause_ms),
-                         mu_seconds_format(arena, pause->failover_ms), pause->timer, pause->node,
-                         pause->remedy);
+                         mu_seconds_format(arena, pause->failover_ms),
+                         mu_text_equal(pause->timer, "token") ? "Corosync token timeout"
+                                                              : pause->timer,
+                         pause->node, pause->remedy);
     }
 }
 

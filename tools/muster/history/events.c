@@ -161,7 +161,7 @@ write_summary(const struct mu_tool *tool, const json_t *history)
     if (oldest) {
         mu_output_format("\nThe event history of this node starts at %s%s.\n", mu_timespec_localize(oldest, time),
                          json_is_integer(json_object_get(history, "next"))
-                             ? "; to show more of them, use --since or --full"
+                             ? "; to show more events, use --since or --full"
                              : "");
     }
     mu_output_line("For the state at a time, run: muster status --at TIME");

@@ -257,7 +257,7 @@ lines_fetch(struct mu_failure_log_reader *reader, const struct mu_failure *failu
         return "the node is a container; run \"podman logs\" or \"docker logs\" on its host";
     }
     if (!mu_field_is_true(node, "online")) {
-        return "the node is not online; retry later, or run journalctl on that node";
+        return "the node is offline or unclean; retry later, or run journalctl on that node";
     }
     if (reader->spent_ms / TIMEOUTS_COUNT_MAX >= reader->timeout_ms) {
         return mu_text_make(&reader->tool->arena,

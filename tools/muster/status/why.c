@@ -103,6 +103,14 @@ place_text(const struct answer *answer, const char *role, const char *node)
                         node ? " on " : "", node ? node : "");
 }
 
+static bool
+is_connection(const struct answer *answer, uint32_t instance)
+{
+    const uint32_t index = answer->plan->instances[instance].config;
+
+    return index != MU_PLAN_NONE && answer->config->resources[index].remote_node != MU_CONFIG_NONE;
+}
+
 /* "ocf:heartbeat:Dummy"; what was removed is known by that. */
 static const char *
 agent_text(const struct answer *answer, uint32_t instance)
@@ -114,6 +122,9 @@ agent_text(const struct answer *answer, uint32_t instance)
         return "removed";
     }
     config = &answer->config->resources[index];
+    if (is_connection(answer, instance)) {
+        return "connection to the remote node";
+    }
     return mu_text_make(&answer->tool->arena, "%s%s%s:%s", config->class_name,
                         config->provider ? ":" : "",
                         config->provider ? config->provider : "",
@@ -338,7 +349,7 @@ write_shift(struct answer *answer, const struct mu_rebalances *shifts,
         }
         text =
             mu_text_make(&answer->tool->arena,
-                         "%s moves the resource off healthy node %s: %s; set "
+                         "%s would move the resource off healthy node %s: %s; set "
                          "resource-stickiness=%d to prevent this",
                          event, node_name(answer, shift->from), shift->cost,
                          (int)shift->stickiness);
@@ -694,11 +705,15 @@ answer_instance(struct answer *answer, uint32_t instance)
             : mu_why_single(NULL);
     json_t *object = json_object();
     const char *rest = sentence;
+    const char *subject =
+        is_connection(answer, instance)
+            ? mu_text_make(&answer->tool->arena, "the connection to %s", about->id)
+            : about->id;
 
     write_heading(answer, instance, object);
-    mu_text_buffer_add(&answer->text, "  %s ", about->id);
+    mu_text_buffer_add(&answer->text, "  %s ", subject);
     mu_table_wrap(mu_steps_split_next(&answer->tool->arena, &rest),
-                  3 + mu_table_length(about->id), 6,
+                  3 + mu_table_length(subject), 6,
                   answer->tool->width, &answer->text);
     mu_text_buffer_add(&answer->text, "\n");
     write_steps(answer, rest);
