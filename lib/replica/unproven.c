@@ -317,6 +317,15 @@ shows_running(const struct mu_state_history *entry)
                                                  : "start monitor promote migrate_from");
 }
 
+/* Returns whether 'row' is an answer of the configured agent to a probe. A row that only stands in
+ * for lost history expects "running". */
+static bool
+is_real_probe(const struct mu_state *state, const struct mu_state_history *row)
+{
+    return row && mu_text_equal(row->op.name, "monitor") && row->expected_rc != MU_RC_OK &&
+           !mu_evidence_is_presumed(state, row) && !mu_evidence_has_former_agent(state, row);
+}
+
 static bool
 is_failed_stop(const struct mu_state_history *entry)
 {
@@ -355,10 +364,9 @@ follows_long_run(const struct mu_state *state, const struct mu_state_history *st
     const struct mu_state_history *last =
         mu_evidence_find_last_op(state, stop->node_id, stop->op.resource);
 
-    return last && mu_text_equal(last->op.name, "monitor") && shows_running(last) &&
-           state->wall_ms - last->changed_ms >= PROBATION_MS &&
-           !mu_evidence_is_presumed(state, last) && !mu_evidence_has_former_agent(state, last) &&
-           !was_fenced_for(state, 0, stop) && !is_stopping_elsewhere(state, stop);
+    return is_real_probe(state, last) && shows_running(last) &&
+           state->wall_ms - last->changed_ms >= PROBATION_MS && !was_fenced_for(state, 0, stop) &&
+           !is_stopping_elsewhere(state, stop);
 }
 
 /* A block would end the service on the nodes where the agent works. A resource that is found twice
@@ -560,8 +568,7 @@ have_probes_differed(const struct mu_state *state, const char *resource)
         const struct mu_state_history *last =
             mu_evidence_find_last_op(state, state->nodes[i].id, resource);
 
-        if (last && last->status == MU_OP_STATUS_DONE && mu_text_equal(last->op.name, "monitor") &&
-            !mu_evidence_is_presumed(state, last) && !mu_evidence_has_former_agent(state, last)) {
+        if (is_real_probe(state, last) && last->status == MU_OP_STATUS_DONE) {
             is_running |= shows_running(last);
             is_stopped |= last->rc == MU_RC_NOT_RUNNING;
             is_promoted |= last->rc == MU_RC_PROMOTED;
@@ -658,11 +665,9 @@ contradicts_probe(const struct mu_state *state, const struct mu_state_history *e
     const struct mu_state_history *last =
         mu_evidence_find_last_op(state, entry->node_id, entry->op.resource);
 
-    return last &&
+    return is_real_probe(state, last) && shows_running(last) &&
            ((entry->status == MU_OP_STATUS_DONE && entry->rc == MU_RC_NOT_RUNNING) ||
-            (shows_service_failure(entry) && state->wall_ms - last->changed_ms >= PROBATION_MS)) &&
-           mu_text_equal(last->op.name, "monitor") && shows_running(last) &&
-           !mu_evidence_is_presumed(state, last) && !mu_evidence_has_former_agent(state, last);
+            (shows_service_failure(entry) && state->wall_ms - last->changed_ms >= PROBATION_MS));
 }
 
 /* Such a probe adds no evidence. Reading every node for it would cost nodes squared per resource.
