@@ -162,7 +162,12 @@ block_end(struct mu_state *state, const struct mu_state_block *block)
     const struct mu_state_history *last =
         mu_evidence_find_last_op(state, block->node_id, block->resource);
     const bool is_presumed = last && !mu_text_equal(last->op.name, "stop");
+    struct mu_state_node *node = mu_state_get_node(state, block->node_id);
 
+    /* A remote node that is lost before the next probe must not count as empty. */
+    if (node && node->is_remote && node->executor_id != 0) {
+        node->remote.is_unprobed = true;
+    }
     (void)mu_state_forget(state, &(struct mu_state_filter){.node_id = block->node_id,
                                                            .resource = block->resource,
                                                            .failures_only = is_presumed});
