@@ -406,48 +406,6 @@ write_steps(struct answer *answer, const char *rest)
     }
 }
 
-static void
-write_actions(struct answer *answer, uint32_t instance, json_t *object)
-{
-    const struct mu_plan *plan = answer->plan;
-    const char *id = plan->instances[instance].id;
-    json_t *actions = json_array();
-
-    for (uint32_t i = 0; i < plan->actions_count; i++) {
-        const struct mu_action *one = &plan->actions[i];
-        const char *name = one->instance ? one->instance : one->op.resource;
-        const char *wait;
-        const char *cause;
-        const char *root;
-
-        if (one->kind != MU_ACTION_RESOURCE || !name ||
-            one->node == MU_PLAN_NONE || one->task == MU_TASK_MONITOR ||
-            strcmp(name, id) != 0) {
-            continue;
-        }
-        wait = mu_why_wait(&answer->waits, i, false);
-        cause = mu_why_is_for_move(&answer->why, instance, one)
-                    ? "the resource moves" /* The sentence above tells why. */
-                    : one->cause;
-        root = mu_why_first_line(&answer->tool->arena, &cause);
-        root = one->in_flight ? NULL : root; /* Its cause says only that it is in progress. */
-        mu_text_buffer_add(
-            &answer->text, "  %s: %s on %s%s%s\n",
-            one->in_flight ? "in progress" : "next", mu_plan_word(one->task, one->op.name),
-            node_name(answer, one->node), root ? ", because " : "", root ? root : "");
-        write_steps(answer, cause);
-        if (wait) {
-            mu_text_buffer_add(&answer->text, "    after: %s\n", wait);
-        }
-        (void)json_array_append_new(
-            actions, json_pack("{s:s, s:s, s:s?, s:s?}", "task",
-                               mu_plan_word(one->task, one->op.name), "node",
-                               node_name(answer, one->node), "cause",
-                               one->cause, "waits_for", wait));
-    }
-    (void)json_object_set_new(object, "actions", actions);
-}
-
 /* Reads the status when it is first needed; that of a file is empty. */
 static const json_t *
 status_get(struct answer *answer)
@@ -479,6 +437,71 @@ pending_cause(struct answer *answer, const char *node)
         }
     }
     return NULL;
+}
+
+/* Returns the cause of 'action' if it follows from a fencing whose cause the plan has wrong. */
+static const char *
+corrected_cause(struct answer *answer, const struct mu_action *action)
+{
+    const struct mu_plan *plan = answer->plan;
+    const char *cause;
+
+    for (uint32_t i = 0; i < plan->actions_count && action->because != MU_PLAN_NONE; i++) {
+        action = &plan->actions[action->because];
+    }
+    if (action->task != MU_TASK_FENCE_REBOOT && action->task != MU_TASK_FENCE_OFF) {
+        return NULL;
+    }
+    cause = pending_cause(answer, node_name(answer, action->node));
+    return cause && !mu_text_equal_or_null(cause, plan->nodes_before[action->node].unclean_cause)
+               ? mu_text_make(&answer->tool->arena, "node %s must be fenced: %s",
+                              node_name(answer, action->node), cause)
+               : NULL;
+}
+
+static void
+write_actions(struct answer *answer, uint32_t instance, json_t *object)
+{
+    const struct mu_plan *plan = answer->plan;
+    const char *id = plan->instances[instance].id;
+    json_t *actions = json_array();
+
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        const struct mu_action *one = &plan->actions[i];
+        const char *name = one->instance ? one->instance : one->op.resource;
+        const char *wait;
+        const char *full;
+        const char *cause;
+        const char *root;
+
+        if (one->kind != MU_ACTION_RESOURCE || !name ||
+            one->node == MU_PLAN_NONE || one->task == MU_TASK_MONITOR ||
+            strcmp(name, id) != 0) {
+            continue;
+        }
+        wait = mu_why_wait(&answer->waits, i, false);
+        full = one->in_flight ? NULL : corrected_cause(answer, one);
+        full = full ? full : one->cause;
+        cause = mu_why_is_for_move(&answer->why, instance, one)
+                    ? "the resource moves" /* The sentence above tells why. */
+                    : full;
+        root = mu_why_first_line(&answer->tool->arena, &cause);
+        root = one->in_flight ? NULL : root; /* Its cause says only that it is in progress. */
+        mu_text_buffer_add(
+            &answer->text, "  %s: %s on %s%s%s\n",
+            one->in_flight ? "in progress" : "next", mu_plan_word(one->task, one->op.name),
+            node_name(answer, one->node), root ? ", because " : "", root ? root : "");
+        write_steps(answer, cause);
+        if (wait) {
+            mu_text_buffer_add(&answer->text, "    after: %s\n", wait);
+        }
+        (void)json_array_append_new(
+            actions, json_pack("{s:s, s:s, s:s?, s:s?}", "task",
+                               mu_plan_word(one->task, one->op.name), "node",
+                               node_name(answer, one->node), "cause",
+                               full, "waits_for", wait));
+    }
+    (void)json_object_set_new(object, "actions", actions);
 }
 
 /* Writes the fencings of 'node' and those that the instance 'id' caused, either
