@@ -124,6 +124,8 @@ enum {
     MU_FEATURE_EPOCH_CARRY = 10,
     /* Without fencing, lost nodes do not hold up the recovery of a guest. */
     MU_FEATURE_UNFENCED_GUEST = 10,
+    /* A remote node must be probed for a removed resource that is added again. */
+    MU_FEATURE_READDED_PROBE = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

@@ -450,6 +450,19 @@ was_stopped_while_removed(const struct mu_state *state, const struct mu_state_hi
            row->rc == MU_RC_OK && mu_state_level(state) >= MU_FEATURE_KEEP_PRESUMED;
 }
 
+/* Without 'row', a remote node that is lost before its probe would count as empty. */
+static void
+probe_require(struct mu_state *state, const struct mu_state_history *row)
+{
+    struct mu_state_node *node = mu_state_get_node(state, row->node_id);
+
+    if (node && node->is_remote && node->state != MU_NODE_STATE_DOWN &&
+        mu_evidence_get_activity(state, row) == MU_HOLD_YES &&
+        mu_state_level(state) >= MU_FEATURE_READDED_PROBE) {
+        node->remote.is_unprobed = true;
+    }
+}
+
 /* A resource that is configured again is probed, which is better than a presumption. */
 static void
 presumed_history_clear(struct mu_state *state)
@@ -462,6 +475,7 @@ presumed_history_clear(struct mu_state *state)
             row->status != MU_OP_STATUS_PENDING &&
             mu_state_find_primitive(state->config, row->op.resource) != MU_CONFIG_NONE &&
             !mu_evidence_has_former_agent(state, row) && !is_stopping(state, row)) {
+            probe_require(state, row);
             (void)mu_state_forget(state, &(struct mu_state_filter){.node_id = row->node_id,
                                                                    .resource = row->op.resource});
             cursor.row--;
