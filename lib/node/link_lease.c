@@ -10,6 +10,7 @@
 #include "node/core_private.h"
 #include "node/work.h"
 #include "replica/safety.h"
+#include "replica/unproven.h"
 #include "ring/pause.h"
 #include "ring/remote_lease.h"
 
@@ -87,7 +88,9 @@ mu_link_lease_send_heartbeat(struct mu_core *core, struct mu_core_link *link)
     /* All links beat in the same step. */
     link->beat_due.ms = core->now.ms - core->now.ms % MU_LINK_BEAT_MS + MU_LINK_BEAT_MS;
     heartbeat_send(core, link,
-                   node && !node->remote.is_unprobed && is_remote_node_idle(core, link, node));
+                   node && !node->remote.is_unprobed &&
+                       !mu_unproven_has_block_on(&core->state, node->id) &&
+                       is_remote_node_idle(core, link, node));
 }
 
 void

@@ -10,6 +10,7 @@
 #include "model/params.h"
 #include "replica/evidence.h"
 #include "replica/safety.h"
+#include "replica/unproven.h"
 
 /* A connection needs no fencing of its executor before it starts elsewhere. */
 static bool
@@ -173,6 +174,10 @@ mu_work_assess_node(const struct mu_state *state, uint32_t node_id)
     }
     if (!node || (node->state != MU_NODE_STATE_ACTIVE && node->state != MU_NODE_STATE_LEAVING)) {
         return MU_GUARD_WORK_UNKNOWN;
+    }
+    /* A blocked resource might run. It does not prevent a shutdown, which the block outlasts. */
+    if (node->state == MU_NODE_STATE_ACTIVE && mu_unproven_has_block_on(state, node_id)) {
+        return MU_GUARD_WORK_SOME;
     }
     work = mu_safety_has_runs(state, node_id) ? MU_GUARD_WORK_SOME
                                               : workload_of_pending_ops(state, node);

@@ -12,6 +12,7 @@
 #include "replica/grace.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
+#include "replica/unproven.h"
 
 static const int64_t RETRY_SOON_MS = 1000;
 static const int64_t RETRY_MISBEHAVED_MS = 5000;
@@ -394,6 +395,7 @@ node_history_reconcile(struct mu_apply *apply, struct mu_state_node *node,
     if (is_new_boot) {
         mu_apply_node_forget(apply, node);
         mu_failure_record_reset_attributes(apply, node);
+        (void)mu_unproven_unblock(apply->state, node->id, "");
         node->remote.lease_wait_ms = 0;
         return "it has connected after a boot";
     }

@@ -163,6 +163,7 @@ node_join(struct mu_apply *apply, struct mu_state_node *node,
             mu_apply_node_forget(apply, node);
         }
         mu_failure_record_reset_attributes(apply, node);
+        (void)mu_unproven_unblock(apply->state, node->id, "");
         /* Of a node that this state has never seen it says nothing: its
          * daemon may only have been started again, as all of them were. */
         node->has_run = node->boot_id[0] == '\0' || is_unheard;

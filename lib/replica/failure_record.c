@@ -9,7 +9,6 @@
 #include "replica/former_params.h"
 #include "replica/remotes.h"
 #include "replica/safety.h"
-#include "replica/unproven.h"
 
 enum {
     SERIES_GAP_MS = 600000, /* A resource that has run for so long has ended its series. */
@@ -935,7 +934,6 @@ mu_failure_record_reset_attributes(struct mu_apply *apply, struct mu_state_node 
             *mu_vec_add(apply->scratch, &kept) = node->attributes[i];
         }
     }
-    (void)mu_unproven_unblock(apply->state, node->id, "");
     node->attributes_count = 0;
     for (size_t i = 0; i < kept.count; i++) {
         (void)mu_state_set_attribute(apply->state, node, kept.items[i].name, kept.items[i].value);

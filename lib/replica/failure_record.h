@@ -38,8 +38,7 @@ void mu_failure_record_on_drill_step(struct mu_apply *apply, enum mu_drill_stage
 /* Restores the invariants after a change of the configuration or of the feature level. */
 void mu_failure_record_revise(struct mu_apply *apply);
 
-/* Removes the transient attributes of 'node', except for those that outlive a reboot. Its blocks
- * (unproven.h) do not. */
+/* Removes the transient attributes of 'node', except for those that outlive a reboot. */
 void mu_failure_record_reset_attributes(struct mu_apply *apply, struct mu_state_node *node);
 
 #endif /* MU_REPLICA_FAILURE_RECORD_H */

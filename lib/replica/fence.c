@@ -24,6 +24,7 @@
 #include "replica/remotes.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
+#include "replica/unproven.h"
 
 /* A fencing that fails begins again after a pause that grows to this. */
 static const int64_t PAUSE_MS_MAX = 30000;
@@ -820,6 +821,10 @@ fence_end(struct mu_apply *apply, struct mu_state_fence *fence, bool is_done,
             state, target, "#node-unfenced",
             mu_text_make(apply->scratch, "%" PRId64, state->wall_ms / 1000));
     } else if (is_fenced && target) {
+        /* A node that was shutting down outlives its lease, and so might a blocked resource. */
+        if (!fence->is_by_lease) {
+            (void)mu_unproven_unblock(state, target->id, "");
+        }
         /* The plan expects this: it goes on, it is not made anew. */
         target_set_down(apply, target);
     } else if (target && is_for_offline_node(state, fence)) {

@@ -16,6 +16,7 @@
 #include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/former_params.h"
+#include "replica/remotes.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
 #include "sched/intent.h"
@@ -377,14 +378,15 @@ follows_long_run(const struct mu_state *state, const struct mu_state_history *st
 /* A block would end the service on the nodes where the agent works. A resource that is found twice
  * might just have been stopped there. */
 static bool
-works_on_any_node(const struct mu_state *state, const char *id)
+works_on_other_node(const struct mu_state *state, uint32_t node_id, const char *id)
 {
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_history *last =
             mu_evidence_find_last_op(state, state->nodes[i].id, id);
 
-        if (last && (mu_text_equal(last->op.name, "monitor") ? last->rc == MU_RC_PROMOTED
-                                                             : !mu_evidence_is_failure(last))) {
+        if (last && state->nodes[i].id != node_id &&
+            (mu_text_equal(last->op.name, "monitor") ? last->rc == MU_RC_PROMOTED
+                                                     : !mu_evidence_is_failure(last))) {
             return true;
         }
     }
@@ -399,10 +401,14 @@ has_survived_fencing(const struct mu_state *state, const struct mu_state_history
     const struct mu_state_history *last = mu_evidence_find_last_op(state, stop->node_id, id);
     const uint32_t index = mu_state_find_primitive(state->config, id);
 
-    return last && mu_text_equal(last->op.name, "monitor") && shows_running(last) &&
+    /* If the probe has answered "promoted", a demote has replaced its record. */
+    return last &&
+           (mu_text_equal(last->op.name, "monitor") ? shows_running(last)
+                                                    : mu_text_equal(last->op.name, "demote")) &&
            !mu_evidence_needs_probe(state, last) && !mu_evidence_has_former_agent(state, stop) &&
            index != MU_CONFIG_NONE && can_be_blocked(&state->config->resources[index]) &&
-           was_fenced_for(state, stop->node_id, stop) && !works_on_any_node(state, id);
+           was_fenced_for(state, stop->node_id, stop) &&
+           !works_on_other_node(state, stop->node_id, id);
 }
 
 /* The disks get such a row only with a block. */
@@ -772,15 +778,47 @@ waived_failures_delete(struct mu_state *state, uint32_t node_id,
     return is_waived;
 }
 
+/* Returns the listed agent that 'entry' proves, or null. A guest that connects proves the agent of
+ * its container, whose stop is from then on the fencing of that guest. */
+static const struct mu_state_new_agent *
+proven_agent_find(const struct mu_state *state, const struct mu_state_history *entry)
+{
+    const struct mu_state_new_agent *agent = agent_find(state, entry->op.resource, entry->agent);
+    const struct mu_state_node *guest;
+    const char *container;
+    uint32_t index;
+
+    if (agent) {
+        return is_proof(state, entry) ? agent : NULL;
+    }
+    guest = state->unproven.agents_count > 0 && state->remotes_count > 0
+                ? mu_remotes_find_by_connection(state, entry->op.resource)
+                : NULL;
+    container = guest && guest->executor_id != 0 && mu_text_equal(entry->op.name, "start")
+                    ? mu_remotes_find_container(state, guest)
+                    : NULL;
+    index = container ? mu_state_find_primitive(state->config, container) : MU_CONFIG_NONE;
+    return index == MU_CONFIG_NONE
+               ? NULL
+               : agent_find(state, container, agent_of(&state->config->resources[index]));
+}
+
+/* A proof ends the blocks, and only a probe can take their place. */
+static bool
+has_unreachable_block(const struct mu_state *state, uint64_t key)
+{
+    return MU_ANY(block, state->unproven.blocks, state->unproven.blocks_count,
+                  block->key == key && !mu_state_is_reachable(state, block->node_id));
+}
+
 void
 mu_unproven_check_proof(struct mu_apply *apply, const struct mu_state_history *entry)
 {
     struct mu_state_unproven *list = &apply->state->unproven;
-    const struct mu_state_new_agent *agent =
-        agent_find(apply->state, entry->op.resource, entry->agent);
+    const struct mu_state_new_agent *agent = proven_agent_find(apply->state, entry);
     uint64_t key;
 
-    if (!agent || !is_proof(apply->state, entry)) {
+    if (!agent || has_unreachable_block(apply->state, agent->key)) {
         return;
     }
     key = agent->key;

@@ -1,0 +1,31 @@
+<configuration>
+  <crm_config>
+    <cluster_property_set id="options">
+      <nvpair id="o" name="stonith-enabled" value="true"/>
+    </cluster_property_set>
+  </crm_config>
+  <nodes/>
+  <resources>
+    <primitive id="fence" class="stonith" type="fence_sim">
+      <instance_attributes id="fp">
+        <nvpair id="fh" name="pcmk_host_list" value="n1 n2 n3 r1"/>
+      </instance_attributes>
+    </primitive>
+    <primitive id="s0" class="ocf" provider="sim" type="Work">
+      <meta_attributes id="s0-mm"/>
+      <operations/>
+    </primitive>
+    <primitive id="vm1" class="ocf" provider="sim" type="Work">
+      <meta_attributes id="vm1-mm">
+        <nvpair id="vm1-xremote-node" name="remote-node" value="guest1"/>
+      </meta_attributes>
+      <operations>
+        <op id="st" name="stop" interval="0" timeout="1ms"/>
+      </operations>
+    </primitive>
+  </resources>
+  <constraints>
+    <rsc_location id="s0-guest1" rsc="s0" node="guest1" score="100" resource-discovery="always"/>
+    <rsc_location id="vm1-n2" rsc="vm1" node="n2" score="100" resource-discovery="exclusive"/>
+  </constraints>
+</configuration>

@@ -1,0 +1,12 @@
+<configuration>
+  <crm_config>
+    <cluster_property_set id="options">
+      <nvpair id="o" name="self-fencing" value="true"/>
+    </cluster_property_set>
+  </crm_config>
+  <nodes/>
+  <resources>
+    <primitive id="r1" class="ocf" provider="pacemaker" type="remote"/>
+  </resources>
+  <constraints/>
+</configuration>

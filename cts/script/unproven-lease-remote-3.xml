@@ -1,0 +1,16 @@
+<configuration>
+  <crm_config>
+    <cluster_property_set id="options">
+      <nvpair id="o" name="self-fencing" value="true"/>
+    </cluster_property_set>
+  </crm_config>
+  <nodes/>
+  <resources>
+    <primitive id="r1" class="ocf" provider="pacemaker" type="remote"/>
+    <primitive id="s0" class="ocf" provider="sim" type="Work">
+      <meta_attributes id="s0-mm"/>
+      <operations/>
+    </primitive>
+  </resources>
+  <constraints/>
+</configuration>
