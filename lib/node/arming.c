@@ -317,8 +317,9 @@ may_confirm_lease(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     const struct mu_state_node *self = mu_state_find_node(state, core->node_id);
-    /* A member that is to be fenced launches nothing, but it cannot be reset until it is armed. */
-    bool must_arm = self && self->state == MU_NODE_STATE_UNCLEAN && !core->arming.report->is_bound;
+    /* A member that is to be fenced launches nothing, but is reset only under a confirmed lease. */
+    bool must_arm = self && self->state == MU_NODE_STATE_UNCLEAN &&
+                    !(core->arming.report->is_bound && core->arming.report->has_lapsed);
 
     if (!self || (self->state != MU_NODE_STATE_ACTIVE && self->state != MU_NODE_STATE_LEAVING &&
                   !must_arm)) {
