@@ -8,6 +8,7 @@
 #include "base/array.h"
 #include "replica/apply.h"
 #include "replica/evidence.h"
+#include "replica/former_agent.h"
 #include "replica/removed.h"
 #include "replica/safety.h"
 
@@ -98,6 +99,9 @@ target_forget(struct mu_state *state, uint32_t target_id, const char *resource)
         return false;
     }
     is_any = mu_state_forget(state, &filter) > 0;
+    if (target && target->state != MU_NODE_STATE_DOWN) {
+        mu_former_agent_on_arrival(state, target, resource);
+    }
     if (is_any && target && target->is_remote) {
         mu_state_get_node(state, target_id)->remote.is_unprobed = true;
     }

@@ -106,7 +106,8 @@ stopped_guests_mark_down(struct mu_apply *apply)
                                     : NULL;
 
         if (container && !mu_runner_may_plan(state, container, MU_TASK_MONITOR) &&
-            !mu_safety_may_run(state, container, node)) {
+            !mu_safety_may_run(state, container, node) &&
+            !mu_safety_awaits_voter(state, container)) {
             guest_mark_down(apply, node, "its container does not run");
             is_any = true;
         }

@@ -152,7 +152,7 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
         filter.failures_only = true;
         return mu_state_forget(state, &filter) > 0;
     }
-    if ((mu_state_find_primitive(state->config, resource) == MU_CONFIG_NONE &&
+    if ((mu_removed_is_unconfigured(state, resource) &&
          mu_safety_hold(state, node, resource) == MU_HOLD_YES) ||
         awaits_former_agent(state, node, resource)) {
         return has_failed(state, node, resource) &&

@@ -126,6 +126,16 @@ enum {
     MU_FEATURE_UNFENCED_GUEST = 10,
     /* A remote node must be probed for a removed resource that is added again. */
     MU_FEATURE_READDED_PROBE = 10,
+    /* maintenance=false does not exempt a resource from maintenance-mode, as in the scheduler. */
+    MU_FEATURE_MAINTENANCE_MODE = 10,
+    /* A former agent probes the target of an interrupted live migration again. */
+    MU_FEATURE_TARGET_REPROBE = 10,
+    /* The history of a numbered instance still counts after its clone has changed. */
+    MU_FEATURE_NUMBERED_HISTORY = 10,
+    /* A guest is not down while a possible host awaits the probe of its container. */
+    MU_FEATURE_UNPROBED_HOST = 10,
+    /* A member that leaves without quorum stops the container of an unreachable guest. */
+    MU_FEATURE_LEAVING_HOST = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

@@ -232,3 +232,14 @@ mu_former_agent_drop_stopped(struct mu_state *state)
                    may_still_run(state, former->resource));
     MU_KEEP_IF(pair, state->exempt_nodes, state->exempt_nodes_count, is_listed(state, pair->name));
 }
+
+void
+mu_former_agent_on_arrival(struct mu_state *state, const struct mu_state_node *target,
+                           const char *resource)
+{
+    if (mu_state_level(state) < MU_FEATURE_TARGET_REPROBE) {
+        return;
+    }
+    MU_KEEP_IF(pair, state->exempt_nodes, state->exempt_nodes_count,
+               strcmp(pair->name, resource) != 0 || strcmp(pair->value, target->name) != 0);
+}

@@ -48,4 +48,9 @@ void mu_former_agent_reset_nodes(struct mu_state *state, const char *resource);
 /* Call it with a new plan. Drops the former agents that no node runs. */
 void mu_former_agent_drop_stopped(struct mu_state *state);
 
+/* A live migration might have brought 'resource' to 'target' after its former agent probed there.
+ */
+void mu_former_agent_on_arrival(struct mu_state *state, const struct mu_state_node *target,
+                                const char *resource);
+
 #endif /* MU_REPLICA_FORMER_AGENT_H */

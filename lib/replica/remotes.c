@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "model/params.h"
 #include "replica/apply.h"
@@ -204,11 +205,25 @@ mu_remotes_is_unfenced_guest(const struct mu_state *state, const struct mu_state
            mu_state_level(state) >= MU_FEATURE_UNFENCED_GUEST;
 }
 
+/* Such a host has to stop the container anyway, which needs no quorum. */
+static bool
+has_leaving_host(const struct mu_state *state, const struct mu_state_node *node)
+{
+    const char *container = mu_remotes_find_container(state, node);
+
+    return container && node->state == MU_NODE_STATE_LOST_GRACE &&
+           mu_state_level(state) >= MU_FEATURE_LEAVING_HOST &&
+           MU_ANY(host, state->nodes, state->nodes_count,
+                  host->state == MU_NODE_STATE_LEAVING &&
+                      mu_safety_hold(state, host, container) == MU_HOLD_YES);
+}
+
 bool
 mu_remotes_may_give_up(const struct mu_state *state, const struct mu_state_node *node)
 {
-    return mu_remotes_is_unfenced_guest(state, node) ? state->is_quorate
-                                                     : mu_remotes_has_sole_quorum(state);
+    return mu_remotes_has_sole_quorum(state) ||
+           (state->is_quorate && mu_remotes_is_unfenced_guest(state, node)) ||
+           has_leaving_host(state, node);
 }
 
 bool

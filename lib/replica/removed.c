@@ -6,6 +6,9 @@
 #include "base/array.h"
 #include "base/size.h"
 #include "base/text.h"
+#include "base/value.h"
+#include "model/config_bundle.h"
+#include "model/lookup.h"
 #include "replica/earlier.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
@@ -13,6 +16,7 @@
 #include "replica/remotes.h"
 #include "replica/safety.h"
 #include "replica/unproven.h"
+#include "sched/intent.h"
 #include "sched/plan_limit.h"
 #include "sched/sched.h"
 #include "wire/delta.h"
@@ -369,6 +373,26 @@ mu_removed_is_former_agent(const struct mu_state *state, const struct mu_state_r
 
     return mu_evidence_is_other_agent(state->config, removed->resource, &agent) &&
            !mu_removed_is_connection(state, removed);
+}
+
+bool
+mu_removed_is_unconfigured(const struct mu_state *state, const char *id)
+{
+    const struct mu_config *config = state->config;
+    const uint32_t primitive = mu_state_find_primitive(config, id);
+
+    if (primitive == MU_CONFIG_NONE) {
+        return true;
+    }
+    if (mu_text_equal(config->resources[primitive].id, id) ||
+        mu_config_bundle_of(config, primitive) != MU_CONFIG_NONE ||
+        mu_state_level(state) < MU_FEATURE_NUMBERED_HISTORY) {
+        return false;
+    }
+    return !mu_intent_is_multi_instance(config, primitive) ||
+           mu_value_score(strrchr(id, ':') + 1, 0) >=
+               mu_value_score(mu_lookup_meta(config, primitive, state->wall_ms, "clone-max"),
+                              INT32_MAX);
 }
 
 static bool

@@ -98,4 +98,8 @@ const struct mu_config *mu_removed_read_config(struct mu_arena *arena, const str
  * as active and is stopped. Returns false if it has no history. */
 bool mu_removed_retry_stop(struct mu_state *state, uint32_t node_id, const char *resource);
 
+/* Returns whether the history 'id' names a removed resource, or a numbered instance that its
+ * resource no longer has. No probe would find either. */
+bool mu_removed_is_unconfigured(const struct mu_state *state, const char *id);
+
 #endif /* MU_REPLICA_REMOVED_H */

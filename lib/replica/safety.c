@@ -672,6 +672,13 @@ node_objects(const struct mu_state *state, const struct mu_state_node *node,
         return disconnected_objects(state, node, subject, err);
     }
     hold = subject_hold(state, node, subject);
+    /* As in the plan, the record of a numbered instance is the probe of an anonymous clone. */
+    if (hold == MU_HOLD_UNKNOWN && may_run_on_many(config, subject) &&
+        mu_state_level(state) >= MU_FEATURE_NUMBERED_HISTORY &&
+        !mu_evidence_find_last_op(state, node->id, subject->resource) &&
+        is_looked_for(state, node, subject->resource)) {
+        hold = MU_HOLD_NO;
+    }
     if (node->state == MU_NODE_STATE_UNKNOWN) {
         if (needs_fencing && config && config->options.startup_fencing) {
             mu_errbuf_set(err, "the state of node \"%s\" is unknown",
@@ -798,6 +805,23 @@ mu_safety_may_run(const struct mu_state *state, const char *resource,
 }
 
 bool
+mu_safety_awaits_voter(const struct mu_state *state, const char *resource)
+{
+    struct subject subject = subject_make(state, resource);
+
+    if (!subject.is_probed_in_part || mu_state_level(state) < MU_FEATURE_UNPROBED_HOST) {
+        return false;
+    }
+    subject.is_probed_everywhere = true; /* The plan has no probes for these nodes. */
+    return MU_ANY(node, state->nodes, state->nodes_count,
+                  mu_state_is_voter(node) && node->state != MU_NODE_STATE_ACTIVE &&
+                      node->state != MU_NODE_STATE_LEAVING &&
+                      subject_hold(state, node, &subject) == MU_HOLD_UNKNOWN &&
+                      is_unseen(state, node, &subject) &&
+                      !mu_discovery_is_disabled(state->config, subject.primitive, node->name));
+}
+
+bool
 mu_safety_holds_any(const struct mu_state *state, const struct mu_state_node *node)
 {
     const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
@@ -908,9 +932,10 @@ mu_safety_is_managed(const struct mu_state *state, const char *resource)
     uint32_t primitive = mu_state_find_primitive(config, resource);
     const char *value = meta_of(state, primitive, "is-managed");
     const char *maintenance = meta_of(state, primitive, "maintenance");
+    const bool is_exempt = maintenance && mu_state_level(state) < MU_FEATURE_MAINTENANCE_MODE;
 
-    return mu_value_bool(value, true) &&
-           !(maintenance ? mu_value_bool(maintenance, false) : is_maintenance_mode(state));
+    return mu_value_bool(value, true) && !mu_value_bool(maintenance, false) &&
+           (is_exempt || !is_maintenance_mode(state));
 }
 
 /* Returns a resource that may run on 'node' without anybody knowing, or null. Also

@@ -1,0 +1,18 @@
+<configuration>
+  <crm_config>
+    <cluster_property_set id="options">
+      <nvpair id="option" name="self-fencing" value="true"/>
+    </cluster_property_set>
+  </crm_config>
+  <nodes/>
+  <resources>
+    <primitive id="r1" class="ocf" provider="pacemaker" type="remote">
+    </primitive>
+    <primitive id="s0" class="ocf" provider="sim" type="Work">
+    </primitive>
+  </resources>
+  <constraints>
+    <rsc_location id="s0-r1" rsc="s0" node="n2" score="100"/>
+    <rsc_location id="r1-n3" rsc="r1" node="n3" score="100"/>
+  </constraints>
+</configuration>
