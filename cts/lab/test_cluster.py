@@ -234,6 +234,20 @@ class Cluster(LabTest):
         self.lab.fence_mode("ok")
         self.wait_active("one", others)
 
+    def test_a_failed_stop_is_named_as_the_cause_of_the_fencing(self):
+        self.configure("primitive one ocf:lab:Service params stop_s=3000 op stop timeout=1s\n"
+                       "location one-home one 10: node3\n")
+        self.wait_active("one", ["node3"])
+        self.lab.fence_mode("fail")
+        self.configure("location one-away one -inf: node3\n")
+        self.lab.wait(lambda: self.lab.events("power-refused"), "fencing is tried")
+        why = self.lab.muster("node1", "why", "one").stdout
+        self.assertIn("must be fenced: one failed there", why)
+        self.assertNotIn("left the cluster", why)
+        self.lab.fence_mode("ok")
+        self.wait_active("one", ["node1", "node2"])
+        self.assertNotIn("clearstate", self.lab.muster("node1", "history", "--full").stdout)
+
     def test_pending_fencing_survives_the_coordinator(self):
         """Its successor must know, and ask again."""
         leader = self.status()["cluster"]["coordinator"]

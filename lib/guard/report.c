@@ -28,7 +28,7 @@ voter_no_grant_explain(const struct mu_guard *guard, uint32_t voter, int64_t sin
         return NULL;
     }
     if (link->replied_ms >= since_ms && link->grant == MU_GUARD_BLOCKED) {
-        return mu_text_make(arena, "renewal refused because node \"%s\" is fencing this node",
+        return mu_text_make(arena, "refused, because node \"%s\" has begun to revoke the lease",
                             mu_guard_voter_name(guard, link->blocker_id, arena));
     }
     if (link->replied_ms >= since_ms) {
@@ -218,7 +218,9 @@ degraded_explain(const struct mu_guard *guard, struct mu_arena *arena)
     if (!mu_guard_blocks_majority(terms, answers) ||
         disks < mu_guard_disks_needed_to_prove_expiry(terms)) {
         return missing_grants_append(
-            guard, "too few other nodes, witnesses or disks remain to confirm a reset", arena);
+            guard,
+            "too few other nodes, witnesses or disks remain to prove that its lease has expired",
+            arena);
     }
     if (mu_guard_blocks_majority(terms, records)) {
         return NULL;

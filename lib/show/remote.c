@@ -68,7 +68,7 @@ mu_show_remote_reason(const struct mu_status_context *context, const struct mu_s
     }
     return !entry                          ? "it has no connection resource"
            : is_disabled(context, entry)   ? "its connection is disabled"
-           : node->was_fenced              ? "it has not reconnected"
+           : node->was_fenced              ? "not reconnected yet"
            : node->remote.has_shut_down    ? "shut down cleanly"
            : connection_failure_text(node) ? "cannot connect"
                                            : "not connected";

@@ -373,7 +373,8 @@ write_timeline(const struct mu_tool *tool, const json_t *one)
     char time[MU_TIME_SIZE];
 
     (void)tool;
-    mu_output_format("%s: %s%s%s %s at %s\n", mu_field_text(one, "id"), resource ? resource : "",
+    mu_output_format("Failover %s: %s%s%s %s at %s\n", mu_field_text(one, "id"),
+                     resource ? resource : "",
                      resource ? " on " : "", mu_field_text_or(one, "node", "?"), beginning_of(one),
                      mu_timespec_localize(mu_field_text(one, "lost"), time));
     write_fence_cause(one);
