@@ -317,9 +317,12 @@ may_confirm_lease(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     const struct mu_state_node *self = mu_state_find_node(state, core->node_id);
+    const struct mu_state_fence *fence = mu_state_find_fence(state, core->node_id);
+    /* A node whose lease has lapsed is idle, unless a resource has failed on it since. */
+    const bool is_idle = core->arming.report->is_bound && core->arming.report->has_lapsed &&
+                         !(fence && fence->cause_resource && *fence->cause_resource);
     /* A member that is to be fenced launches nothing, but is reset only under a confirmed lease. */
-    bool must_arm = self && self->state == MU_NODE_STATE_UNCLEAN &&
-                    !(core->arming.report->is_bound && core->arming.report->has_lapsed);
+    const bool must_arm = self && self->state == MU_NODE_STATE_UNCLEAN && !is_idle;
 
     if (!self || (self->state != MU_NODE_STATE_ACTIVE && self->state != MU_NODE_STATE_LEAVING &&
                   !must_arm)) {
