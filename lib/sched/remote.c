@@ -282,8 +282,8 @@ former_guest_evaluate(struct mu_sched *sched, const struct mu_sched_resource *co
     if (container->is_managed && (container->running_on.count > 0 || node->running.count > 0) &&
         node->status->remote_state != MU_REMOTE_STATE_DOWN &&
         (container->is_failed || unclean_host(sched, container) ||
-         (connection->is_failed && !node->is_online &&
-          (node->is_live || node->running.count > 0)))) {
+         (connection->is_failed &&
+          (node->is_live || (!node->is_online && node->running.count > 0))))) {
         node->is_online = false;
         node->needs_reset = true;
         container->is_failed = true;

@@ -92,6 +92,11 @@ remote_node_stop_order(struct mu_sched *sched, struct mu_sched_action *action, e
 {
     struct mu_sched_resource *connection = sched->nodes[action->node].connection;
 
+    /* A blocked resource stays as it is while its connection moves. */
+    if (reach == REACH_ALIVE && sched->nodes[action->node].is_live &&
+        action->resource->is_blocked && connection->next_role != MU_ROLE_STOPPED) {
+        return;
+    }
     if (reach == REACH_FAILED) {
         mu_node_state_set_unreachable(sched, action->node);
     } else if (reach == REACH_ALIVE || connection->next_role == MU_ROLE_STOPPED) {
