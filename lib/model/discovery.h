@@ -4,7 +4,7 @@
 
 /* Discovery: evaluates the resource-discovery option of location constraints without a scheduler.
  *
- * Invariant: in doubt, a node counts as probed. The replicas apply messages with the first four
+ * Invariant: in doubt, a node counts as probed. The replicas apply messages with these
  * functions, so a change of their results needs a feature gate. */
 
 #include "model/config.h"

@@ -12,7 +12,6 @@
 #include "replica/fence.h"
 #include "replica/former_agent.h"
 #include "replica/grace.h"
-#include "replica/removed.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
 #include "replica/ticket.h"
@@ -61,8 +60,7 @@ mu_apply_node_reset(struct mu_apply *apply, struct mu_state_node *node)
 
         if (!resource || strcmp(resource, row->op.resource) != 0) {
             resource = row->op.resource;
-            is_left = (mu_removed_is_unconfigured(state, resource) &&
-                       mu_safety_hold(state, node, resource) == MU_HOLD_YES) ||
+            is_left = mu_safety_must_keep_history(state, node, resource) ||
                       mu_evidence_runs_former_agent(state, node->id, resource);
         }
         if (is_left && row->slot != MU_SLOT_RECURRING) {

@@ -152,8 +152,7 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
         filter.failures_only = true;
         return mu_state_forget(state, &filter) > 0;
     }
-    if ((mu_removed_is_unconfigured(state, resource) &&
-         mu_safety_hold(state, node, resource) == MU_HOLD_YES) ||
+    if (mu_safety_must_keep_history(state, node, resource) ||
         awaits_former_agent(state, node, resource)) {
         return has_failed(state, node, resource) &&
                mu_removed_retry_stop(state, node->id, filter.resource);

@@ -136,6 +136,12 @@ enum {
     MU_FEATURE_UNPROBED_HOST = 10,
     /* A member that leaves without quorum stops the container of an unreachable guest. */
     MU_FEATURE_LEAVING_HOST = 10,
+    /* A shutdown leaves no connection behind, but can leave an unmanaged removed resource. */
+    MU_FEATURE_LEFT_BEHIND = 10,
+    /* The limits of a clone are read from the clone, as in the scheduler. */
+    MU_FEATURE_CLONE_LIMITS = 10,
+    /* Limited discovery does not make an active resource count as stopped. */
+    MU_FEATURE_UNDISCOVERED = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

@@ -391,8 +391,9 @@ mu_removed_is_unconfigured(const struct mu_state *state, const char *id)
     }
     return !mu_intent_is_multi_instance(config, primitive) ||
            mu_value_score(strrchr(id, ':') + 1, 0) >=
-               mu_value_score(mu_lookup_meta(config, primitive, state->wall_ms, "clone-max"),
-                              INT32_MAX);
+               mu_value_score(mu_lookup_meta(config, mu_config_outermost(config, primitive),
+                                             state->wall_ms, "clone-max"),
+                              (int32_t)state->nodes_count);
 }
 
 static bool

@@ -17,6 +17,7 @@
 #include "replica/former_agent.h"
 #include "replica/job_health.h"
 #include "replica/remotes.h"
+#include "replica/removed.h"
 #include "replica/unproven.h"
 #include "sched/mounted.h"
 
@@ -411,10 +412,23 @@ meta_of(const struct mu_state *state, uint32_t primitive, const char *name)
                : NULL;
 }
 
+/* A limit of the clone that contains 'primitive', or null. */
+static const char *
+clone_limit_of(const struct mu_state *state, uint32_t primitive, const char *name)
+{
+    uint32_t at = primitive;
+
+    while (at != MU_CONFIG_NONE && state->config->resources[at].kind != MU_RESOURCE_CLONE &&
+           mu_state_level(state) >= MU_FEATURE_CLONE_LIMITS) {
+        at = state->config->resources[at].parent;
+    }
+    return meta_of(state, at, name);
+}
+
 static int32_t
 promoted_max(const struct mu_state *state, uint32_t primitive)
 {
-    const char *text = meta_of(state, primitive, "promoted-max");
+    const char *text = clone_limit_of(state, primitive, "promoted-max");
 
     return mu_value_score(text, 1);
 }
@@ -724,7 +738,7 @@ is_clone_full(const struct mu_state *state,
               const struct mu_state_action *action, const struct subject *subject,
               struct mu_errbuf *err)
 {
-    const char *text = meta_of(state, subject->primitive, "clone-max");
+    const char *text = clone_limit_of(state, subject->primitive, "clone-max");
     int32_t left;
 
     if (!may_run_on_many(state->config, subject) || !text ||
@@ -819,6 +833,26 @@ mu_safety_awaits_voter(const struct mu_state *state, const char *resource)
                       subject_hold(state, node, &subject) == MU_HOLD_UNKNOWN &&
                       is_unseen(state, node, &subject) &&
                       !mu_discovery_is_disabled(state->config, subject.primitive, node->name));
+}
+
+static bool
+is_undiscoverable(const struct mu_state *state, const struct mu_state_node *node,
+                  uint32_t primitive)
+{
+    const struct mu_config_resource *resource = &state->config->resources[primitive];
+
+    return mu_state_level(state) >= MU_FEATURE_UNDISCOVERED &&
+           resource->agent_class != MU_AGENT_FENCE && resource->remote_node == MU_CONFIG_NONE &&
+           mu_discovery_excludes_node(state->config, primitive, node->name, state->wall_ms);
+}
+
+bool
+mu_safety_must_keep_history(const struct mu_state *state, const struct mu_state_node *node,
+                            const char *resource)
+{
+    return (mu_removed_is_unconfigured(state, resource) ||
+            is_undiscoverable(state, node, mu_state_find_primitive(state->config, resource))) &&
+           mu_safety_hold(state, node, resource) == MU_HOLD_YES;
 }
 
 bool
@@ -938,6 +972,23 @@ mu_safety_is_managed(const struct mu_state *state, const char *resource)
            (is_exempt || !is_maintenance_mode(state));
 }
 
+/* A clone without instances is never probed. With limited discovery, only the plan knows. */
+static bool
+is_probe_expected(const struct mu_state *state, uint32_t primitive,
+                  const struct mu_state_node *node)
+{
+    if (mu_safety_is_probed_everywhere(state->config, primitive)) {
+        return mu_state_level(state) < MU_FEATURE_CLONE_LIMITS ||
+               mu_value_score(clone_limit_of(state, primitive, "clone-max"), 1) != 0;
+    }
+    return mu_state_level(state) >= MU_FEATURE_UNDISCOVERED &&
+           MU_ANY(action, state->actions, state->actions_count,
+                  action->node_id == node->id && mu_state_is_probe(action) &&
+                      action->run != MU_RUN_DONE &&
+                      mu_text_is_instance(action->op.resource,
+                                          state->config->resources[primitive].id));
+}
+
 /* Returns a resource that may run on 'node' without anybody knowing, or null. Also
  * what is not managed must be known: it may be managed again while nobody is there
  * to ask. */
@@ -953,7 +1004,7 @@ unseen_find(const struct mu_state *state, const struct mu_state_node *node)
             resource->agent_class != MU_AGENT_FENCE &&
             is_probe_required(state, i, node) &&
             !is_looked_for(state, node, resource->id) &&
-            mu_safety_is_probed_everywhere(config, i)) {
+            is_probe_expected(state, i, node)) {
             return resource->id;
         }
     }
@@ -1024,6 +1075,19 @@ arrival_find(const struct mu_state *state, const struct mu_state_node *node, boo
     return NULL;
 }
 
+static bool
+are_removed_resources_managed(const struct mu_state *state)
+{
+    const struct mu_rule_input input = {.now_ms = state->wall_ms};
+    const struct mu_config_blocks *defaults = &state->config->resource_defaults;
+    struct mu_config_options options = {0};
+
+    mu_config_options_at(state->config, state->wall_ms, &options, NULL);
+    return options.stop_removed_resources &&
+           mu_value_bool(mu_config_lookup(defaults, "is-managed", &input, NULL), true) &&
+           !mu_value_bool(mu_config_lookup(defaults, "maintenance", &input, NULL), false);
+}
+
 /* Returns whether the cluster stops the active 'resource' before its node leaves. */
 static bool
 is_stopped_at_shutdown(const struct mu_state *state, const struct mu_state_node_history *history,
@@ -1032,6 +1096,10 @@ is_stopped_at_shutdown(const struct mu_state *state, const struct mu_state_node_
     const struct mu_config *config = state->config;
     const uint32_t own = mu_state_find_primitive(config, resource);
 
+    if (config && own == MU_CONFIG_NONE && mu_state_level(state) >= MU_FEATURE_LEFT_BEHIND &&
+        !are_removed_resources_managed(state)) {
+        return false;
+    }
     return mu_safety_is_managed(state, resource) &&
            (mu_state_level(state) < MU_FEATURE_VOLUMES ||
             !MU_ANY(row, history->rows, history->count,
@@ -1130,7 +1198,9 @@ mu_safety_is_left_alone(const struct mu_state *state,
         if (!is_all && is_stopped_at_shutdown(state, history, row->op.resource)) {
             return false;
         }
-        is_any = true;
+        /* A connection ends with its daemon. */
+        is_any |= mu_state_level(state) < MU_FEATURE_LEFT_BEHIND ||
+                  !mu_remotes_find_by_connection(state, row->op.resource);
     }
     if (arrival_find(state, node, true)) {
         return is_all;

@@ -40,6 +40,10 @@ void mu_safety_keep_probed(const struct mu_state *state, bool *is_probed);
 bool mu_safety_may_run(const struct mu_state *state, const char *resource,
                        const struct mu_state_node *except);
 
+/* Returns whether 'resource' is active on 'node', where no probe would find it again. */
+bool mu_safety_must_keep_history(const struct mu_state *state, const struct mu_state_node *node,
+                                 const char *resource);
+
 /* Returns whether 'resource' has limited discovery, and might run on a voter that cannot be probed
  * yet. */
 bool mu_safety_awaits_voter(const struct mu_state *state, const char *resource);
