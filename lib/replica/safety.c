@@ -846,12 +846,26 @@ is_undiscoverable(const struct mu_state *state, const struct mu_state_node *node
            mu_discovery_excludes_node(state->config, primitive, node->name, state->wall_ms);
 }
 
+/* A ban without discovery is also the remedy for an agent that fails on a node, or that mistakes
+ * the instance of another node for its own. */
+static bool
+is_record_credible(const struct mu_state *state, const struct mu_state_node *node,
+                   const char *resource)
+{
+    const struct mu_state_history *last = mu_evidence_find_last_op(state, node->id, resource);
+
+    return last && (last->status == MU_OP_STATUS_PENDING || !mu_evidence_is_failure(last)) &&
+           (strcmp(last->op.name, "monitor") != 0 || mu_evidence_may_be_promoted(state, last) ||
+            !mu_safety_may_run(state, resource, node));
+}
+
 bool
 mu_safety_must_keep_history(const struct mu_state *state, const struct mu_state_node *node,
                             const char *resource)
 {
     return (mu_removed_is_unconfigured(state, resource) ||
-            is_undiscoverable(state, node, mu_state_find_primitive(state->config, resource))) &&
+            (is_undiscoverable(state, node, mu_state_find_primitive(state->config, resource)) &&
+             is_record_credible(state, node, resource))) &&
            mu_safety_hold(state, node, resource) == MU_HOLD_YES;
 }
 
