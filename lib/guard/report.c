@@ -28,7 +28,7 @@ voter_no_grant_explain(const struct mu_guard *guard, uint32_t voter, int64_t sin
         return NULL;
     }
     if (link->replied_ms >= since_ms && link->grant == MU_GUARD_BLOCKED) {
-        return mu_text_make(arena, "refused, because node \"%s\" has begun to revoke the lease",
+        return mu_text_make(arena, "refused, because node \"%s\" is revoking the lease",
                             mu_guard_voter_name(guard, link->blocker_id, arena));
     }
     if (link->replied_ms >= since_ms) {

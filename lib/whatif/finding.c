@@ -540,7 +540,8 @@ judge_presence(const struct mu_machine *machine, struct mu_diagnostics *findings
     } else if (machine->is_remote && !machine->has_answered) {
         mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node,
                        machine->is_member ? "run \"journalctl -u muster-remoted\" on the node"
-                                          : "restore the connection; \"muster status\" shows why it failed",
+                                          : "restore the connection; \"muster status\" shows "
+                                            "why it failed",
                        "the remote node was not checked: it %s",
                        machine->is_member ? "did not respond in time" : "is not connected");
     } else if (machine->is_unclean) {
