@@ -847,14 +847,16 @@ is_undiscoverable(const struct mu_state *state, const struct mu_state_node *node
 }
 
 /* A ban without discovery is also the remedy for an agent that fails on a node, or that mistakes
- * the instance of another node for its own. */
+ * the instance of another node for its own. With such a ban, "muster unprotect" also makes the
+ * cluster forget an unmanaged service that keeps running. */
 static bool
 is_record_credible(const struct mu_state *state, const struct mu_state_node *node,
                    const char *resource)
 {
     const struct mu_state_history *last = mu_evidence_find_last_op(state, node->id, resource);
 
-    return last && (last->status == MU_OP_STATUS_PENDING || !mu_evidence_is_failure(last)) &&
+    return last && mu_safety_is_managed(state, resource) &&
+           (last->status == MU_OP_STATUS_PENDING || !mu_evidence_is_failure(last)) &&
            (strcmp(last->op.name, "monitor") != 0 || mu_evidence_may_be_promoted(state, last) ||
             !mu_safety_may_run(state, resource, node));
 }
