@@ -85,15 +85,16 @@ class Check(CheckTest):
         self.assertIn("node2", [node for one in found for node in one["nodes"]])
 
     def test_a_node_that_is_away_is_said_to_be_unknown(self):
+        def is_missed():
+            findings = self.findings()
+            return self.told(findings, "the node is unclean") or self.told(findings, "not a cluster member")
+
         self.lab.cut("node3")
         self.lab.wait(lambda: self.lab.members("node1") == ["node1", "node2"],
                       "node3 is out")
-        self.lab.wait(lambda: self.told(self.findings(), "not a cluster member"),
-                      "node3 is missed")
+        self.lab.wait(is_missed, "node3 is missed")
         self.lab.boot("node3")
-        self.lab.wait(lambda: not self.told(self.findings(),
-                                            "not a cluster member"),
-                      "node3 answers again")
+        self.lab.wait(lambda: not is_missed(), "node3 answers again")
 
 
 class Entrances(CheckTest):
