@@ -227,13 +227,6 @@ is_delay_running(const struct mu_core *core, const struct mu_agents_delay *delay
            (core->state.is_quorate || mu_safety_may_begin(&core->state, pending));
 }
 
-static bool
-is_agent_configured(const struct mu_state *state, const struct mu_pending_op *pending)
-{
-    return mu_state_find_primitive(state->config, pending->op.resource) != MU_CONFIG_NONE &&
-           !mu_evidence_is_other_agent(state->config, pending->op.resource, &pending->agent);
-}
-
 static void
 launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_op *flight)
 {
@@ -242,7 +235,7 @@ launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_o
     struct mu_link_do run;
     uint32_t primitive;
 
-    if (delay && !is_agent_configured(&core->state, flight)) {
+    if (delay && !mu_evidence_is_defined(core->state.config, flight->op.resource, &flight->agent)) {
         mu_execution_refuse(core, flight->op_id);
         return;
     }

@@ -187,6 +187,14 @@ mu_evidence_is_other_agent(const struct mu_config *config, const char *id,
 }
 
 bool
+mu_evidence_is_defined(const struct mu_config *config, const char *id,
+                       const struct mu_agent_spec *agent)
+{
+    return mu_state_find_primitive(config, id) != MU_CONFIG_NONE &&
+           !(agent && mu_evidence_is_other_agent(config, id, agent));
+}
+
+bool
 mu_evidence_has_former_agent(const struct mu_state *state, const struct mu_state_history *row)
 {
     return mu_evidence_is_other_agent(state->config, row->op.resource, &row->agent) &&

@@ -51,6 +51,10 @@ bool mu_evidence_needs_probe(const struct mu_state *state, const struct mu_state
 bool mu_evidence_is_other_agent(const struct mu_config *config, const char *id,
                                 const struct mu_agent_spec *agent);
 
+/* Returns whether 'config' has the primitive 'id' with 'agent' (null: with any). */
+bool mu_evidence_is_defined(const struct mu_config *config, const char *id,
+                            const struct mu_agent_spec *agent);
+
 /* Returns whether the resource is configured with another agent than the row names. */
 bool mu_evidence_has_former_agent(const struct mu_state *state, const struct mu_state_history *row);
 

@@ -111,15 +111,6 @@ was_revision_applied(const struct mu_revision *revision)
     return strcmp(revision->author.program, MU_REVISION_KEPT) != 0;
 }
 
-/* A null 'agent' matches any. */
-static bool
-has_definition(const struct mu_config *config, const char *resource,
-               const struct mu_agent_spec *agent)
-{
-    return mu_state_find_primitive(config, resource) != MU_CONFIG_NONE &&
-           !(agent && mu_evidence_is_other_agent(config, resource, agent));
-}
-
 static const struct mu_config *
 last_config_with_resource(struct mu_arena *arena, const struct mu_state *state,
                           const char *resource, const struct mu_agent_spec *agent, size_t *budget)
@@ -133,7 +124,7 @@ last_config_with_resource(struct mu_arena *arena, const struct mu_state *state,
             continue;
         }
         config = mu_earlier_read(arena, state, &log->items[i - 2], budget);
-        if (!config || has_definition(config, resource, agent)) {
+        if (!config || mu_evidence_is_defined(config, resource, agent)) {
             return config;
         }
     }
@@ -714,7 +705,7 @@ is_defined_in(const struct mu_config *config, const struct mu_state_removed *rem
 {
     const struct mu_agent_spec agent = mu_removed_get_agent(removed);
 
-    return has_definition(config, removed->resource, &agent);
+    return mu_evidence_is_defined(config, removed->resource, &agent);
 }
 
 static void
