@@ -6,6 +6,7 @@
 
 #include "base/array.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "model/names.h"
 #include "model/params.h"
 
@@ -16,6 +17,28 @@ mu_lookup_meta(const struct mu_config *config, uint32_t resource, int64_t now_ms
     struct mu_params_context context = {.config = config, .resource = resource, .now_ms = now_ms};
 
     return mu_params_meta(&context, name, NULL);
+}
+
+/* Returns the clone that is or contains 'resource', or MU_CONFIG_NONE. */
+static inline uint32_t
+mu_lookup_clone(const struct mu_config *config, uint32_t resource)
+{
+    while (resource != MU_CONFIG_NONE && config->resources[resource].kind != MU_RESOURCE_CLONE) {
+        resource = config->resources[resource].parent;
+    }
+    return resource;
+}
+
+/* Returns the clone-max of that clone. The result is negative if there is no clone, or if the clone
+ * has the default of one instance for each node. */
+static inline int32_t
+mu_lookup_clone_max(const struct mu_config *config, uint32_t resource, int64_t now_ms)
+{
+    const uint32_t clone = mu_lookup_clone(config, resource);
+
+    return clone == MU_CONFIG_NONE
+               ? -1
+               : mu_value_score(mu_lookup_meta(config, clone, now_ms, "clone-max"), -1);
 }
 
 /* Returns whether the target-role of 'resource' is Stopped. */

@@ -132,12 +132,11 @@ static bool
 is_probed_on_every_member(const struct mu_state *state, uint32_t primitive)
 {
     const struct mu_config *config = state->config;
-    const char *clone_max = mu_lookup_meta(config, primitive, state->wall_ms, "clone-max");
     uint32_t bundle = mu_config_bundle_of(config, primitive);
 
     return config->resources[primitive].container == MU_CONFIG_NONE &&
            (bundle == MU_CONFIG_NONE || mu_config_bundle_primitive(config, bundle) != primitive) &&
-           !mu_text_equal_or_null(clone_max, "0") &&
+           mu_lookup_clone_max(config, primitive, state->wall_ms) != 0 &&
            mu_safety_is_probed_everywhere(config, primitive);
 }
 

@@ -416,12 +416,10 @@ meta_of(const struct mu_state *state, uint32_t primitive, const char *name)
 static const char *
 clone_limit_of(const struct mu_state *state, uint32_t primitive, const char *name)
 {
-    uint32_t at = primitive;
+    const uint32_t at = mu_state_level(state) >= MU_FEATURE_CLONE_LIMITS
+                            ? mu_lookup_clone(state->config, primitive)
+                            : primitive;
 
-    while (at != MU_CONFIG_NONE && state->config->resources[at].kind != MU_RESOURCE_CLONE &&
-           mu_state_level(state) >= MU_FEATURE_CLONE_LIMITS) {
-        at = state->config->resources[at].parent;
-    }
     return meta_of(state, at, name);
 }
 
@@ -631,7 +629,6 @@ may_run_on_many(const struct mu_config *config, const struct subject *subject)
 {
     uint32_t primitive = subject->primitive;
     const char *resource = subject->resource;
-    uint32_t at = primitive;
 
     if (!config || primitive == MU_CONFIG_NONE) {
         return false;
@@ -639,13 +636,7 @@ may_run_on_many(const struct mu_config *config, const struct subject *subject)
     if (strcmp(config->resources[primitive].id, resource) != 0) {
         return false; /* A numbered instance is unique. */
     }
-    while (at != MU_CONFIG_NONE) {
-        if (config->resources[at].kind == MU_RESOURCE_CLONE) {
-            return true;
-        }
-        at = config->resources[at].parent;
-    }
-    return false;
+    return mu_lookup_clone(config, primitive) != MU_CONFIG_NONE;
 }
 
 /* Only its executor starts anything on a remote node. So, unlike that of a lost voter, its
@@ -988,14 +979,21 @@ mu_safety_is_managed(const struct mu_state *state, const char *resource)
            (is_exempt || !is_maintenance_mode(state));
 }
 
-/* A clone without instances is never probed. With limited discovery, only the plan knows. */
+/* A clone without instances is never probed. */
+static bool
+has_instances(const struct mu_state *state, uint32_t primitive)
+{
+    return mu_lookup_clone_max(state->config, primitive, state->wall_ms) != 0 ||
+           mu_state_level(state) < MU_FEATURE_CLONE_LIMITS;
+}
+
+/* With limited discovery, only the plan knows. */
 static bool
 is_probe_expected(const struct mu_state *state, uint32_t primitive,
                   const struct mu_state_node *node)
 {
     if (mu_safety_is_probed_everywhere(state->config, primitive)) {
-        return mu_state_level(state) < MU_FEATURE_CLONE_LIMITS ||
-               mu_value_score(clone_limit_of(state, primitive, "clone-max"), 1) != 0;
+        return has_instances(state, primitive);
     }
     return mu_state_level(state) >= MU_FEATURE_UNDISCOVERED &&
            MU_ANY(action, state->actions, state->actions_count,
@@ -1046,7 +1044,7 @@ mu_safety_keep_probed(const struct mu_state *state, bool *is_probed)
 
         if (resource->kind != MU_RESOURCE_PRIMITIVE || resource->agent_class == MU_AGENT_FENCE ||
             resource->remote_node != MU_CONFIG_NONE ||
-            !mu_safety_is_probed_everywhere(config, i)) {
+            !mu_safety_is_probed_everywhere(config, i) || !has_instances(state, i)) {
             continue;
         }
         set = mu_state_find_inactive(state, resource->id);
