@@ -227,6 +227,21 @@ is_delay_running(const struct mu_core *core, const struct mu_agents_delay *delay
            (core->state.is_quorate || mu_safety_may_begin(&core->state, pending));
 }
 
+/* The plan has no clone for a removed instance, but the agent needs the number to find it. */
+static void
+instance_number_add(struct mu_core *core, const struct mu_pending_op *pending,
+                    struct mu_link_do *run)
+{
+    const char *colon = strrchr(pending->op.resource, ':');
+
+    if (colon && !mu_pair_find(pending->meta, pending->meta_count, "clone")) {
+        const struct mu_pair pairs[] = {{"clone", mu_arena_strdup(&core->scratch, colon + 1)},
+                                        {"globally_unique", "true"}};
+
+        mu_agents_add_meta(core, run, pairs, 2);
+    }
+}
+
 static void
 launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_op *flight)
 {
@@ -272,6 +287,7 @@ launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_o
     run.request.provider = *flight->agent.provider ? flight->agent.provider : NULL;
     run.request.type = flight->agent.type;
     timeout_set(core, agents, flight, exec, &run);
+    instance_number_add(core, flight, &run);
     mu_agents_add_meta(core, &run, flight->meta, flight->meta_count);
     exec->was_found_running = mu_agents_has_op_id(&agents->found_running, flight->op_id);
     if (!mu_agents_has_op_id(&agents->probed, flight->op_id)) {
