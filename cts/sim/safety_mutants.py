@@ -15,7 +15,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent))
 from mutants import SOURCE, STEP_S, Edit, Mutant, main
 
 SAFETY = "lib/replica/safety.c"
-MESSAGES = 17  # The calls of mu_errbuf_set() that MUTANTS covers.
+MESSAGES = 18  # The calls of mu_errbuf_set() that MUTANTS covers.
 
 
 def mutant(test: str, old: str, new: str = "false") -> Mutant:
@@ -42,6 +42,7 @@ MUTANTS = [
     mutant("doubtful_ban", "&& !node->remote.is_unprobed &&", "&&"),
     mutant("interrupted_proposal", "state->proposal.was_interrupted"),
     mutant("full_clone", "!is_clone_full(state, action, &subject, err)", "true"),
+    mutant("former_instance", "runs_under_former_name(state, action->op.resource, err)"),
     mutant("promoted_elsewhere", "return mu_evidence_may_be_promoted(state, row);", "return false;"),
     mutant("promoting_elsewhere", "flight->task == MU_TASK_PROMOTE && strcmp", "false && strcmp"),
     mutant("replica_on_unclean_member", "if (must_wait_for_fencing(state, primitive) &&", "if (false &&"),

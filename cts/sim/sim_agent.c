@@ -210,6 +210,11 @@ mu_sim_agent_exec(struct mu_sim *sim, uint32_t node,
     struct mu_sim_op *op = mu_arena_new(&sim->world.arena, struct mu_sim_op, 1);
     struct mu_sim_op **tail;
 
+    /* A real agent would get the name without the number, and leave the instance running. */
+    if (strchr(effect->op.resource, ':') && strcmp(effect->op.name, "stop") == 0 &&
+        strcmp(meta_of(effect, "globally_unique"), "true") != 0) {
+        mu_sim_fail(sim, "n%" PRIu32 " stops %s without its number", node, effect->op.resource);
+    }
     op->exec_id = effect->exec_id;
     op->generation = sim->nodes[node].generation;
     op->number = ++sim->agents.ops_count;

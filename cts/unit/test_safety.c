@@ -311,6 +311,16 @@ START_TEST(full_clone)
 }
 END_TEST
 
+START_TEST(former_instance)
+{
+    state.removed = mu_arena_new(&arena, struct mu_state_removed, 1);
+    state.removed[state.removed_count++].resource = "db:0";
+    expect(release(MU_TASK_START, "db"), "");
+    record(b, "db:0", "start");
+    expect(release(MU_TASK_START, "db"), "former instance");
+}
+END_TEST
+
 START_TEST(promoted_elsewhere)
 {
     expect(release(MU_TASK_PROMOTE, "db"), "");
@@ -422,6 +432,7 @@ main(void)
     tcase_add_test(tcase, doubtful_ban);
     tcase_add_test(tcase, interrupted_proposal);
     tcase_add_test(tcase, full_clone);
+    tcase_add_test(tcase, former_instance);
     tcase_add_test(tcase, promoted_elsewhere);
     tcase_add_test(tcase, promoting_elsewhere);
     tcase_add_test(tcase, replica_on_unclean_member);

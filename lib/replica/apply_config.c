@@ -513,6 +513,7 @@ proposal_commit(struct mu_apply *apply)
     struct mu_state *state = apply->state;
     struct mu_state_proposal proposal = state->proposal;
     struct mu_removed former;
+    struct mu_removed instances;
     const char **bans;
     struct mu_outcome *outcome;
     int r;
@@ -524,6 +525,7 @@ proposal_commit(struct mu_apply *apply)
     }
     former = mu_removed_list_primitives(apply->scratch, state->config,
                              mu_state_level(state) >= MU_FEATURE_RULES_0_3);
+    instances = mu_removed_list_instances(apply->scratch, state, state->config, former);
     bans = mu_apply_remote_list_bans(apply);
     r = config_enforce(apply, &proposal);
     /* It was accepted when it was proposed, by the same reader. */
@@ -546,7 +548,7 @@ proposal_commit(struct mu_apply *apply)
     }
     mu_inactive_set_expand_changed(state);
     mu_unproven_add_new(apply, &former);
-    mu_removed_record_primitives(state, &former);
+    mu_removed_record_primitives(state, &instances);
     mu_unproven_retry_changed(apply);
     mu_inactive_set_drop_removed(state);
     mu_state_forget_durations(state);

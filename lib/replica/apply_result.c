@@ -387,6 +387,14 @@ is_late_probe(const struct mu_state *state, const struct mu_pending_op *flight)
                       !mu_removed_has_agent(one, &flight->agent));
 }
 
+/* The safety check might hold a start for such an instance, and only a new plan releases that. */
+static bool
+is_former_instance(const struct mu_state *state, const char *resource)
+{
+    return state->removed_count > 0 && mu_removed_is_unconfigured(state, resource) &&
+           mu_state_find_primitive(state->config, resource) != MU_CONFIG_NONE;
+}
+
 /* Ends 'flight' if its result is not to be recorded, and returns whether it has. */
 static bool
 result_discard(struct mu_apply *apply, const struct mu_pending_op *flight,
@@ -442,7 +450,8 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
         mu_apply_touch(apply);
     }
     if (flight.task == MU_TASK_STOP &&
-        mu_guest_record_has_container_failed(state, flight.node_id, flight.op.resource)) {
+        (mu_guest_record_has_container_failed(state, flight.node_id, flight.op.resource) ||
+         is_former_instance(state, flight.op.resource))) {
         mu_apply_touch(apply);
     }
     if (mark.is_reload) {

@@ -130,7 +130,7 @@ enum {
     MU_FEATURE_MAINTENANCE_MODE = 10,
     /* A former agent probes the target of an interrupted live migration again. */
     MU_FEATURE_TARGET_REPROBE = 10,
-    /* The history of a numbered instance still counts after its clone has changed. */
+    /* An instance that a change of its clone has removed or renamed is tracked until it stops. */
     MU_FEATURE_NUMBERED_HISTORY = 10,
     /* A guest is not down while a possible host awaits the probe of its container. */
     MU_FEATURE_UNPROBED_HOST = 10,

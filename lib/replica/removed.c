@@ -16,7 +16,6 @@
 #include "replica/remotes.h"
 #include "replica/safety.h"
 #include "replica/unproven.h"
-#include "sched/intent.h"
 #include "sched/plan_limit.h"
 #include "sched/sched.h"
 #include "wire/delta.h"
@@ -336,8 +335,10 @@ static void
 presume_active_where_unknown(struct origin *origin, struct mu_state *state,
                              const struct mu_state_removed *removed)
 {
-    if (mu_removed_is_former_agent(state, removed)) {
-        return; /* Its resource is still probed. */
+    if (mu_state_level(state) >= MU_FEATURE_NUMBERED_HISTORY
+            ? !mu_removed_is_unconfigured(state, removed->resource)
+            : mu_removed_is_former_agent(state, removed)) {
+        return; /* It is still probed. */
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
@@ -366,32 +367,78 @@ mu_removed_is_former_agent(const struct mu_state *state, const struct mu_state_r
            !mu_removed_is_connection(state, removed);
 }
 
+/* Returns how many numbered instances a primitive has, or -1 if it runs under its own ID. */
+static int32_t
+instances_count(const struct mu_state *state, const struct mu_config *config, uint32_t primitive)
+{
+    const struct mu_params_context clone = {
+        .config = config, .resource = mu_lookup_clone(config, primitive), .now_ms = state->wall_ms};
+    int32_t count;
+
+    if (clone.resource == MU_CONFIG_NONE ||
+        config->resources[primitive].kind != MU_RESOURCE_PRIMITIVE ||
+        mu_config_bundle_of(config, primitive) != MU_CONFIG_NONE || !mu_params_is_unique(&clone)) {
+        return -1;
+    }
+    count = mu_lookup_clone_max(config, primitive, state->wall_ms);
+    if (count < 0) {
+        /* A state has no nodes while it is loaded from disk. */
+        count = (int32_t)(state->nodes_count > 0 ? state->nodes_count : config->nodes_count);
+    }
+    return count < MU_INSTANCES_COUNT_MAX ? count : MU_INSTANCES_COUNT_MAX;
+}
+
+struct mu_removed
+mu_removed_list_instances(struct mu_arena *arena, const struct mu_state *state,
+                          const struct mu_config *config, struct mu_removed primitives)
+{
+    MU_VEC(struct mu_state_removed) list = {0};
+
+    if (mu_state_level(state) < MU_FEATURE_NUMBERED_HISTORY) {
+        return primitives;
+    }
+    for (uint32_t i = 0; i < primitives.count; i++) {
+        struct mu_state_removed row = primitives.items[i];
+        const char *id = row.resource;
+        const int32_t count = instances_count(state, config, mu_config_find_resource(config, id));
+
+        if (count < 0) {
+            *mu_vec_add(arena, &list) = row;
+        }
+        for (int32_t number = 0; number < count; number++) {
+            row.resource = mu_text_make(arena, "%s:%d", id, (int)number);
+            *mu_vec_add(arena, &list) = row;
+        }
+    }
+    return (struct mu_removed){list.items, (uint32_t)list.count};
+}
+
 bool
 mu_removed_is_unconfigured(const struct mu_state *state, const char *id)
 {
     const struct mu_config *config = state->config;
     const uint32_t primitive = mu_state_find_primitive(config, id);
+    int32_t count;
+    bool is_instance;
 
     if (primitive == MU_CONFIG_NONE) {
         return true;
     }
-    if (mu_text_equal(config->resources[primitive].id, id) ||
-        mu_config_bundle_of(config, primitive) != MU_CONFIG_NONE ||
-        mu_state_level(state) < MU_FEATURE_NUMBERED_HISTORY) {
-        return false;
-    }
-    return !mu_intent_is_multi_instance(config, primitive) ||
-           mu_value_score(strrchr(id, ':') + 1, 0) >=
-               mu_value_score(mu_lookup_meta(config, mu_config_outermost(config, primitive),
-                                             state->wall_ms, "clone-max"),
-                              (int32_t)state->nodes_count);
+    count = instances_count(state, config, primitive);
+    is_instance = mu_text_equal(config->resources[primitive].id, id)
+                      ? count < 0
+                      : mu_value_score(strrchr(id, ':') + 1, 0) < count;
+    return !is_instance && mu_config_bundle_of(config, primitive) == MU_CONFIG_NONE &&
+           mu_state_level(state) >= MU_FEATURE_NUMBERED_HISTORY;
 }
 
+/* A cold start can hand numbered rows to an earlier release, which takes them all for removed. */
 static bool
 is_configured(const struct mu_state *state, const struct mu_state_removed *removed)
 {
-    return state->config &&
-           mu_config_find_resource(state->config, removed->resource) != MU_CONFIG_NONE &&
+    return !mu_removed_is_unconfigured(state, removed->resource) &&
+           (!strchr(removed->resource, ':') ||
+            mu_state_level(state) >= MU_FEATURE_NUMBERED_HISTORY) &&
            !(mu_removed_is_former_agent(state, removed) &&
              mu_state_level(state) >= MU_FEATURE_FORMER_AGENT);
 }
@@ -489,7 +536,7 @@ presumed_history_clear(struct mu_state *state)
     while ((row = mu_state_next_history(state, &cursor))) {
         if ((mu_evidence_is_presumed(state, row) || was_stopped_while_removed(state, row)) &&
             row->status != MU_OP_STATUS_PENDING &&
-            mu_state_find_primitive(state->config, row->op.resource) != MU_CONFIG_NONE &&
+            !mu_removed_is_unconfigured(state, row->op.resource) &&
             !mu_evidence_has_former_agent(state, row) && !is_stopping(state, row)) {
             probe_require(state, row);
             (void)mu_state_forget(state, &(struct mu_state_filter){.node_id = row->node_id,
@@ -769,6 +816,7 @@ mu_removed_load(struct mu_state *state, struct mu_arena *scratch)
         }
         config = mu_earlier_read(scratch, state, newer - 1, &budget);
         former = mu_removed_list_primitives(scratch, config, true);
+        former = mu_removed_list_instances(scratch, state, config, former);
         sum.items =
             mu_arena_new(scratch, struct mu_state_removed, (size_t)list.count + former.count + 1);
         sum.count = list.count;
@@ -805,6 +853,7 @@ mu_removed_load_superseded(struct mu_state *state, struct mu_arena *scratch, uin
         }
     }
     former = mu_removed_list_primitives(scratch, config, true);
+    former = mu_removed_list_instances(scratch, state, config, former);
     MU_KEEP_IF(item, former.items, former.count, !is_configured(state, item));
     mu_removed_merge_list(state, &former);
     return config;

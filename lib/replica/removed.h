@@ -28,7 +28,13 @@ struct mu_removed {
 struct mu_removed mu_removed_list_primitives(struct mu_arena *arena, const struct mu_config *config,
                                              bool has_implied);
 
-/* Records the primitives of 'former' that the configuration of 'state' no longer has. */
+/* Returns the 'primitives' of 'config' under the names of their histories: a primitive in a
+ * globally unique clone has one row for each instance. */
+struct mu_removed mu_removed_list_instances(struct mu_arena *arena, const struct mu_state *state,
+                                            const struct mu_config *config,
+                                            struct mu_removed primitives);
+
+/* Records the instances of 'former' that the configuration of 'state' no longer has. */
 void mu_removed_record_primitives(struct mu_state *state, const struct mu_removed *former);
 
 /* 'foreign' are primitives of a history that forked after revision 'index'. Drops those that were
@@ -98,8 +104,8 @@ const struct mu_config *mu_removed_read_config(struct mu_arena *arena, const str
  * as active and is stopped. Returns false if it has no history. */
 bool mu_removed_retry_stop(struct mu_state *state, uint32_t node_id, const char *resource);
 
-/* Returns whether the history 'id' names a removed resource, or a numbered instance that its
- * resource no longer has. No probe would find either. */
+/* Returns whether the history 'id' names a removed resource, or an instance that its resource no
+ * longer has since a change of clone-max or globally-unique. No probe would find either. */
 bool mu_removed_is_unconfigured(const struct mu_state *state, const char *id);
 
 #endif /* MU_REPLICA_REMOVED_H */

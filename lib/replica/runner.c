@@ -463,7 +463,7 @@ history_delete(struct mu_apply *apply, const struct mu_state_action *action)
 
     if (last && mu_evidence_is_failure(last) &&
         mu_evidence_get_activity(state, last) == MU_HOLD_YES &&
-        mu_state_find_primitive(state->config, action->op.resource) == MU_CONFIG_NONE) {
+        mu_removed_is_unconfigured(state, action->op.resource)) {
         (void)mu_removed_retry_stop(state, action->node_id, action->op.resource);
         mu_apply_touch(apply);
         return;

@@ -677,13 +677,6 @@ node_objects(const struct mu_state *state, const struct mu_state_node *node,
         return disconnected_objects(state, node, subject, err);
     }
     hold = subject_hold(state, node, subject);
-    /* As in the plan, the record of a numbered instance is the probe of an anonymous clone. */
-    if (hold == MU_HOLD_UNKNOWN && may_run_on_many(config, subject) &&
-        mu_state_level(state) >= MU_FEATURE_NUMBERED_HISTORY &&
-        !mu_evidence_find_last_op(state, node->id, subject->resource) &&
-        is_looked_for(state, node, subject->resource)) {
-        hold = MU_HOLD_NO;
-    }
     if (node->state == MU_NODE_STATE_UNKNOWN) {
         if (needs_fencing && config && config->options.startup_fencing) {
             mu_errbuf_set(err, "the state of node \"%s\" is unknown",
@@ -760,6 +753,33 @@ is_clone_full(const struct mu_state *state,
     return false;
 }
 
+/* A change of globally-unique renames the instances of a resource, and no plan orders the stop of
+ * the old ones before the start of the new ones. Lost nodes are left to node_objects(). */
+static bool
+runs_under_former_name(const struct mu_state *state, const char *resource, struct mu_errbuf *err)
+{
+    for (uint32_t i = 0; i < state->removed_count; i++) {
+        const char *name = state->removed[i].resource;
+        const struct mu_state_node *node;
+
+        /* Exactly one of the two names must be the other with a number. */
+        if (mu_text_is_instance(name, resource) == mu_text_is_instance(resource, name) ||
+            mu_state_level(state) < MU_FEATURE_NUMBERED_HISTORY) {
+            continue;
+        }
+        node = MU_FIND(one, state->nodes, state->nodes_count,
+                       one->state != MU_NODE_STATE_DOWN && one->state != MU_NODE_STATE_UNCLEAN &&
+                           one->state != MU_NODE_STATE_UNKNOWN &&
+                           mu_safety_hold(state, one, name) == MU_HOLD_YES);
+        if (node) {
+            mu_errbuf_set(err, "the former instance \"%s\" might be active on node \"%s\"", name,
+                          node->name);
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool
 start_is_safe(const struct mu_state *state,
               const struct mu_state_action *action, struct mu_errbuf *err)
@@ -779,7 +799,8 @@ start_is_safe(const struct mu_state *state,
     subject = subject_make(state, action->op.resource);
     return !MU_ANY(node, state->nodes, state->nodes_count,
                    node_objects(state, node, &subject, node->id != action->node_id, err)) &&
-           !is_clone_full(state, action, &subject, err);
+           !is_clone_full(state, action, &subject, err) &&
+           !runs_under_former_name(state, action->op.resource, err);
 }
 
 bool

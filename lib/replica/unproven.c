@@ -88,7 +88,9 @@ known_mark(const struct mu_state *state, struct mu_removed known, bool *is_known
         const char *id = known.items[i].resource;
         const struct mu_agent_spec agent = mu_removed_get_agent(&known.items[i]);
         const struct mu_state_new_agent *listed = agent_find(state, id, agent);
-        const uint32_t index = mu_config_find_resource(state->config, id);
+        const uint32_t index = mu_state_level(state) >= MU_FEATURE_NUMBERED_HISTORY
+                                   ? mu_state_find_primitive(state->config, id)
+                                   : mu_config_find_resource(state->config, id);
 
         if (listed) {
             is_used[listed - state->unproven.agents] = true;
