@@ -36,6 +36,7 @@ mu_agents_clear(struct mu_agents *agents)
     agents->execs.count = 0;
     agents->recurring.count = 0;
     agents->deferred.count = 0;
+    agents->delays.count = 0;
     agents->unheard.count = 0;
     agents->arrivals.count = 0;
     mu_health_clear(agents);

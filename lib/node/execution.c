@@ -203,8 +203,19 @@ delay_find(const struct mu_agents *agents, uint64_t op_id)
     return MU_FIND(item, agents->delays.items, agents->delays.count, item->op_id == op_id);
 }
 
-/* The start-delay of local work passes here instead of in the agent runner, because quorum or the
- * lease can be lost meanwhile. */
+/* A new connection does not restart the start-delay, because the deadline includes it only once.
+ * The age of an operation is negative until its delay ends. */
+static int64_t
+remaining_delay_ms(const struct mu_state *state, const struct mu_pending_op *pending,
+                   int64_t delay_ms)
+{
+    const int64_t left_ms = -mu_runner_age_ms(state, pending);
+
+    return left_ms < 0 ? 0 : left_ms < delay_ms ? left_ms : delay_ms;
+}
+
+/* The start-delay of work passes here instead of in the agent runner, because quorum or the lease
+ * can be lost meanwhile. Inherited work might be running already, so it cannot be refused. */
 static void
 delay_begin(struct mu_core *core, struct mu_agents *agents, uint64_t op_id, int64_t delay_ms)
 {
@@ -275,9 +286,12 @@ launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_o
     exec->op_id = flight->op_id;
     exec->is_inherited = mu_execution_is_inherited(agents, flight);
     run = mu_agents_prepare_request(core, agents, exec, primitive);
+    if (agents->link) {
+        run.request.delay_ms = remaining_delay_ms(&core->state, flight, run.request.delay_ms);
+    }
     if (delay) {
         run.request.delay_ms = 0;
-    } else if (run.request.delay_ms > 0 && !agents->link && mu_work_is_activating_op(flight)) {
+    } else if (run.request.delay_ms > 0 && !exec->is_inherited && mu_work_is_activating_op(flight)) {
         exec->exec_id = 0;
         delay_begin(core, agents, flight->op_id, run.request.delay_ms);
         return;
