@@ -134,7 +134,7 @@ enum {
     MU_FEATURE_NUMBERED_HISTORY = 10,
     /* A guest is not down while a possible host awaits the probe of its container. */
     MU_FEATURE_UNPROBED_HOST = 10,
-    /* A member that leaves without quorum stops the container of an unreachable guest. */
+    /* A host without quorum stops an unreachable guest, to leave or to obey no-quorum-policy. */
     MU_FEATURE_LEAVING_HOST = 10,
     /* A shutdown leaves no connection behind, but can leave an unmanaged removed resource. */
     MU_FEATURE_LEFT_BEHIND = 10,

@@ -2,11 +2,14 @@
 #include "replica/remotes.h"
 
 #include <string.h>
+#include <strings.h>
 
 #include "base/array.h"
 #include "base/text.h"
+#include "model/lookup.h"
 #include "model/params.h"
 #include "replica/apply.h"
+#include "replica/guest_record.h"
 #include "replica/safety.h"
 
 static const int64_t RECONNECT_MS_MAX = INT32_MAX;
@@ -205,16 +208,38 @@ mu_remotes_is_unfenced_guest(const struct mu_state *state, const struct mu_state
            mu_state_level(state) >= MU_FEATURE_UNFENCED_GUEST;
 }
 
-/* Such a host has to stop the container anyway, which needs no quorum. */
 static bool
-has_leaving_host(const struct mu_state *state, const struct mu_state_node *node)
+is_stopped_by_quorum_policy(const struct mu_state *state, const struct mu_state_node *guest)
+{
+    const struct mu_config *config = state->config;
+    uint32_t container = mu_state_find_primitive(config, mu_remotes_find_container(state, guest));
+    const char *needs;
+
+    if (state->is_quorate || container == MU_CONFIG_NONE ||
+        (config->options.quorum_policy != MU_QUORUM_STOP &&
+         config->options.quorum_policy != MU_QUORUM_DEMOTE)) {
+        return false;
+    }
+    needs = mu_lookup_meta(config, container, state->wall_ms, "requires");
+    return !(needs && strcasecmp(needs, "nothing") == 0) &&
+           !mu_guest_record_find_unmanaged(state, guest);
+}
+
+/* Returns whether a host has to stop the container of 'node' anyway, which needs no quorum. */
+static bool
+must_host_stop_container(const struct mu_state *state, const struct mu_state_node *node)
 {
     const char *container = mu_remotes_find_container(state, node);
+    bool lacks_quorum;
 
-    return container && node->state == MU_NODE_STATE_LOST_GRACE &&
-           mu_state_level(state) >= MU_FEATURE_LEAVING_HOST &&
-           MU_ANY(host, state->nodes, state->nodes_count,
-                  host->state == MU_NODE_STATE_LEAVING &&
+    if (!container || node->state != MU_NODE_STATE_LOST_GRACE ||
+        mu_state_level(state) < MU_FEATURE_LEAVING_HOST) {
+        return false;
+    }
+    lacks_quorum = is_stopped_by_quorum_policy(state, node);
+    return MU_ANY(host, state->nodes, state->nodes_count,
+                  (host->state == MU_NODE_STATE_LEAVING ||
+                   (host->state == MU_NODE_STATE_ACTIVE && lacks_quorum)) &&
                       mu_safety_hold(state, host, container) == MU_HOLD_YES);
 }
 
@@ -223,7 +248,7 @@ mu_remotes_may_give_up(const struct mu_state *state, const struct mu_state_node 
 {
     return mu_remotes_has_sole_quorum(state) ||
            (state->is_quorate && mu_remotes_is_unfenced_guest(state, node)) ||
-           has_leaving_host(state, node);
+           must_host_stop_container(state, node);
 }
 
 bool
