@@ -182,6 +182,10 @@ struct mu_status_node {
     uint32_t resources_count;
 };
 
+/* The node attribute that names the container in which a guest still runs, after the configuration
+ * has given it another one. It is deleted when the guest is down. */
+#define MU_STATUS_FORMER_CONTAINER "#former-container"
+
 struct mu_status_ticket {
     const char *id;
     bool is_granted;

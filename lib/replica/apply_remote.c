@@ -23,6 +23,25 @@
 static const int64_t WATCHDOG_MS_MAX = 3600000;
 static const int64_t AFTER_FENCING_MS = 1000;
 
+static const char *
+former_container_get(const struct mu_state_node *node)
+{
+    return node->remote.kind == MU_REMOTE_KIND_GUEST
+               ? mu_state_get_attribute(node, MU_STATUS_FORMER_CONTAINER)
+               : NULL;
+}
+
+/* A former container that was removed might only have been renamed, so both must be stopped. */
+static bool
+may_container_run(const struct mu_state *state, const struct mu_state_node *guest,
+                  const struct mu_state_node *except)
+{
+    const char *former = former_container_get(guest);
+
+    return mu_safety_may_run(state, mu_remotes_find_container(state, guest), except) ||
+           (former && mu_safety_may_run(state, former, except));
+}
+
 void
 mu_apply_remote_down(struct mu_apply *apply, struct mu_state_node *node, const char *why)
 {
@@ -30,6 +49,10 @@ mu_apply_remote_down(struct mu_apply *apply, struct mu_state_node *node, const c
 
     if (mu_state_next_pending_op(apply->state, node, NULL)) {
         mu_apply_touch(apply); /* The plan would wait for their results. */
+    }
+    if (former_container_get(node)) {
+        (void)mu_state_set_attribute(apply->state, node, MU_STATUS_FORMER_CONTAINER, NULL);
+        mu_apply_touch(apply); /* The next plan uses the configured container. */
     }
     mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_VIEW, &about, "node \"%s\" is down: %s",
                    node->name, why);
@@ -56,17 +79,16 @@ mu_apply_remote_container_stopped(struct mu_apply *apply, const char *resource)
     struct mu_state *state = apply->state;
     uint32_t index = mu_state_find_primitive(state->config, resource);
     uint32_t entry = index != MU_CONFIG_NONE ? state->config->resources[index].guest_node : index;
+    const bool may_contain = index == MU_CONFIG_NONE || entry != MU_CONFIG_NONE;
 
-    if (state->remotes_count == 0 || (index != MU_CONFIG_NONE && entry == MU_CONFIG_NONE)) {
-        return;
-    }
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
+    for (uint32_t i = 0; state->remotes_count > 0 && i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
-        const char *container =
-            mu_guest_record_is_unresolved(node) ? mu_remotes_find_container(state, node) : NULL;
+        const char *container = may_contain && mu_guest_record_is_unresolved(node)
+                                    ? mu_remotes_find_container(state, node)
+                                    : former_container_get(node);
 
         if (container && strcmp(container, resource) == 0 &&
-            !mu_safety_may_run(state, container, node)) {
+            !may_container_run(state, node, node)) {
             guest_mark_down(apply, node, "its container has stopped");
         }
     }
@@ -106,8 +128,7 @@ stopped_guests_mark_down(struct mu_apply *apply)
                                     : NULL;
 
         if (container && !mu_runner_may_plan(state, container, MU_TASK_MONITOR) &&
-            !mu_safety_may_run(state, container, node) &&
-            !mu_safety_awaits_voter(state, container)) {
+            !may_container_run(state, node, node) && !mu_safety_awaits_voter(state, container)) {
             guest_mark_down(apply, node, "its container does not run");
             is_any = true;
         }
@@ -132,7 +153,7 @@ mu_apply_remote_mark_guests_down(struct mu_apply *apply, struct mu_state_node *n
             container ? mu_evidence_find_last_op(state, node->id, container) : NULL;
 
         if (last && mu_evidence_get_activity(state, last) == MU_HOLD_YES &&
-            !mu_safety_may_run(state, container, node)) {
+            !may_container_run(state, guest, node)) {
             guest_mark_down(apply, guest, "its host is down");
         }
     }
@@ -311,6 +332,36 @@ is_disabled(const struct mu_state *state, const struct mu_config *config,
 }
 
 static void
+container_change_record(struct mu_state *state, struct mu_state_node *guest,
+                        const struct mu_config_node *entry)
+{
+    const char *used = former_container_get(guest);
+
+    if (entry->remote_kind != MU_REMOTE_KIND_GUEST || guest->state == MU_NODE_STATE_DOWN ||
+        mu_state_level(state) < MU_FEATURE_FORMER_CONTAINER) {
+        return;
+    }
+    used = used ? used : mu_state_get_attribute(guest, MU_REMOTES_CONTAINER);
+    if (mu_text_equal_or_null(used, state->config->resources[entry->container].id)) {
+        used = NULL;
+    }
+    (void)mu_state_set_attribute(state, guest, MU_STATUS_FORMER_CONTAINER, used);
+    container_attribute_set(state, guest);
+}
+
+/* An unrelated resource can later get the ID of a container that was removed. */
+static void
+former_container_expire(struct mu_state *state, struct mu_state_node *node)
+{
+    const char *former = former_container_get(node);
+
+    if (former && mu_state_find_primitive(state->config, former) == MU_CONFIG_NONE &&
+        !mu_safety_may_run(state, former, node)) {
+        (void)mu_state_set_attribute(state, node, MU_STATUS_FORMER_CONTAINER, NULL);
+    }
+}
+
+static void
 nodes_sync_with_config(struct mu_apply *apply, enum suspects suspects)
 {
     struct mu_state *state = apply->state;
@@ -329,6 +380,7 @@ nodes_sync_with_config(struct mu_apply *apply, enum suspects suspects)
         if (node && node->is_remote && strcmp(node->name, entry->name) == 0) {
             node->remote.kind = entry->remote_kind;
             node->remote.retry_ms = 0; /* Its address might have been corrected. */
+            container_change_record(state, node, entry);
         } else if (!node && state->nodes_count < MU_NODES_COUNT_MAX &&
                    !mu_state_find_node_by_name(state, entry->name)) {
             mu_apply_touch(apply);
@@ -692,6 +744,7 @@ mu_apply_remote_tick(struct mu_apply *apply, const struct mu_body_tick *tick, in
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         lease_expiry_advance(state, &state->nodes[i], tick->position);
+        former_container_expire(state, &state->nodes[i]);
     }
     if (tick->pause_ms > 0) {
         connected_leases_update(apply);

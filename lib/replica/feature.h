@@ -136,6 +136,8 @@ enum {
     MU_FEATURE_UNPROBED_HOST = 10,
     /* A host without quorum stops an unreachable guest, to leave or to obey no-quorum-policy. */
     MU_FEATURE_LEAVING_HOST = 10,
+    /* A guest that is given another container keeps the former one until it is down. */
+    MU_FEATURE_FORMER_CONTAINER = 10,
     /* A shutdown leaves no connection behind, but can leave an unmanaged removed resource. */
     MU_FEATURE_LEFT_BEHIND = 10,
     /* The limits of a clone are read from the clone, as in the scheduler. */

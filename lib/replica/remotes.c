@@ -85,9 +85,14 @@ const char *
 mu_remotes_find_container(const struct mu_state *state, const struct mu_state_node *node)
 {
     const struct mu_config_node *entry;
+    const char *former;
 
     if (!node->is_remote || node->remote.kind == MU_REMOTE_KIND_REMOTE) {
         return NULL;
+    }
+    former = mu_state_get_attribute(node, MU_STATUS_FORMER_CONTAINER);
+    if (former && mu_state_find_primitive(state->config, former) != MU_CONFIG_NONE) {
+        return former;
     }
     entry = mu_remotes_find_config(state, node);
     return entry && entry->container != MU_CONFIG_NONE

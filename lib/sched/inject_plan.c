@@ -432,6 +432,7 @@ connection_action_apply(struct simulation *simulation, const struct mu_action *a
                simulation->plan->nodes_before[index].is_online &&
                !simulation->plan->nodes_after[index].is_online) {
         node->remote_state = MU_REMOTE_STATE_DOWN;
+        mu_inject_set_attribute(simulation->arena, node, MU_STATUS_FORMER_CONTAINER, NULL);
         if (action->primitive == MU_PLAN_NONE) {
             simulation->nodes[index].items.count = 0; /* Its shutdown locks are removed with it. */
         }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/remote.h"
 
+#include "model/lookup.h"
 #include "sched/action.h"
 #include "sched/bundle.h"
 #include "sched/explain.h"
@@ -41,6 +42,20 @@ node_link(struct mu_sched *sched, struct mu_sched_resource *connection)
     }
 }
 
+/* Returns the configured resource in which the guest still runs, although the configuration has
+ * given it another container; or null. */
+static struct mu_sched_resource *
+replaced_container_find(const struct mu_sched *sched, uint32_t node)
+{
+    const struct mu_pair *mark =
+        node != MU_STATE_NONE && sched->nodes[node].is_live
+            ? mu_lookup_transient(sched->nodes[node].status, MU_STATUS_FORMER_CONTAINER)
+            : NULL;
+    uint32_t index = mark ? mu_config_find_resource(sched->config, mark->value) : MU_CONFIG_NONE;
+
+    return index != MU_CONFIG_NONE ? sched->by_config[index] : NULL;
+}
+
 void
 mu_remote_link(struct mu_sched *sched)
 {
@@ -49,7 +64,11 @@ mu_remote_link(struct mu_sched *sched)
         const struct mu_config_resource *config = &sched->config->resources[resource->config];
 
         if (config->container != MU_CONFIG_NONE && resource->kind == MU_RESOURCE_PRIMITIVE) {
-            container_link(sched, resource, sched->by_config[config->container]);
+            struct mu_sched_resource *replaced =
+                replaced_container_find(sched, mu_state_find_node(sched, resource->id));
+
+            container_link(sched, resource,
+                           replaced ? replaced : sched->by_config[config->container]);
         }
         if (config->remote_node != MU_CONFIG_NONE) {
             node_link(sched, resource);
@@ -174,6 +193,10 @@ reported_state_evaluate(struct mu_sched *sched, struct mu_sched_node *node)
     node->is_online = node->is_pending = false;
     if (state == MU_REMOTE_STATE_DOWN) {
         return;
+    }
+    /* A new connection might reach the other container, which would pass for a reboot. */
+    if (state == MU_REMOTE_STATE_HELD && container && replaced_container_find(sched, node->index)) {
+        state = MU_REMOTE_STATE_UNCLEAN;
     }
     if (container && container->is_managed &&
         (container->is_failed || unclean_host(sched, container))) {
@@ -305,13 +328,22 @@ live_connection_finalize(struct mu_sched_node *node)
     }
 }
 
+/* An unmanaged resource would stay behind, and the guest would then be recovered as lost. */
+static bool
+must_leave_container(const struct mu_sched *sched, const struct mu_sched_node *node)
+{
+    return node->is_guest && replaced_container_find(sched, node->index) &&
+           !MU_ANY(one, node->running.items, node->running.count, !(*one)->is_managed);
+}
+
 static void
 node_state_finalize(struct mu_sched *sched, struct mu_sched_node *node)
 {
     struct mu_sched_resource *connection = node->connection;
 
     /* What runs on a node that is leaving and out of reach can be stopped only by reaching it. */
-    if (connection && node->is_shutting_down && !(node->is_held && !connection->is_removed)) {
+    if (connection && (node->is_shutting_down || must_leave_container(sched, node)) &&
+        !(node->is_held && !connection->is_removed)) {
         connection->next_role = MU_ROLE_STOPPED;
     }
     if (!node->is_judged) {
