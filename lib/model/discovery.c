@@ -3,6 +3,8 @@
 
 #include "base/array.h"
 #include "base/limits.h"
+#include "model/config_bundle.h"
+#include "model/params.h"
 #include "model/rule.h"
 
 static bool
@@ -151,4 +153,62 @@ mu_discovery_excludes_node(const struct mu_config *config, uint32_t primitive, c
         is_banned |= has_ban_rule(location, (struct name_context){.node = node}, now_ms);
     }
     return is_banned || mu_discovery_is_disabled(config, primitive, node);
+}
+
+/* The scheduler ignores the discovery of a constraint for the other roles. */
+static bool
+is_for_start(enum mu_role role)
+{
+    return role != MU_ROLE_PROMOTED && role != MU_ROLE_STOPPED;
+}
+
+static bool
+selects_node(const struct mu_config_location *location, const struct mu_params_context *at)
+{
+    const struct mu_config_match *match =
+        MU_FIND(one, location->matches, location->matches_count,
+                mu_config_is_descendant(at->config, at->resource, one->resource));
+    const struct mu_rule_input input = {.now_ms = at->now_ms,
+                                        .node_lookup = mu_params_lookup_node,
+                                        .node_context = at,
+                                        .params_lookup = mu_params_lookup_param,
+                                        .meta_lookup = mu_params_lookup_meta,
+                                        .resource_context = at,
+                                        .matches = match ? match->submatches : NULL,
+                                        .matches_count = match ? MU_COUNT(match->submatches) : 0};
+
+    if (location->node) {
+        return is_for_start(location->role) && mu_text_casecmp(location->node, at->node->name) == 0;
+    }
+    return MU_ANY(rule, location->rules, location->rules_count,
+                  is_for_start(rule->role != MU_ROLE_UNKNOWN ? rule->role : location->role) &&
+                      mu_rule_is_true(rule->rule, &input, NULL));
+}
+
+bool
+mu_discovery_forbids_probe(const struct mu_params_context *at)
+{
+    const struct mu_config *config = at->config;
+    const struct mu_config_resource *resource = &config->resources[at->resource];
+    const uint32_t bundle = mu_config_bundle_of(config, at->resource);
+    bool is_forbidden = false;
+
+    /* The constraints of a bundle concern its hosts, and not what runs in its containers. */
+    if (resource->agent_class == MU_AGENT_FENCE || resource->remote_node != MU_CONFIG_NONE ||
+        (bundle != MU_CONFIG_NONE && mu_config_bundle_primitive(config, bundle) == at->resource)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < config->locations_count; i++) {
+        const struct mu_config_location *one = &config->locations[i];
+        const bool is_exclusive = one->discovery == MU_DISCOVERY_EXCLUSIVE;
+
+        if (one->discovery == MU_DISCOVERY_ALWAYS || !is_about(config, one, at->resource)) {
+            continue;
+        }
+        if (is_exclusive && selects_node(one, at)) {
+            return false;
+        }
+        is_forbidden |= is_exclusive || selects_node(one, at);
+    }
+    return is_forbidden;
 }

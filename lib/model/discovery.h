@@ -9,6 +9,8 @@
 
 #include "model/config.h"
 
+struct mu_params_context;
+
 /* Returns whether any constraint limits the probes of the primitive. */
 bool mu_discovery_is_limited(const struct mu_config *config, uint32_t primitive);
 
@@ -25,5 +27,9 @@ bool mu_discovery_is_disabled(const struct mu_config *config, uint32_t primitive
 /* Likewise, but also obeys the rules whose result depends only on the node's name. */
 bool mu_discovery_excludes_node(const struct mu_config *config, uint32_t primitive,
                                 const char *node, int64_t now_ms);
+
+/* Returns whether constraints keep probes of the primitive off the node of 'at', with the node's
+ * present attributes and with any score. It is false for fence devices and connections. */
+bool mu_discovery_forbids_probe(const struct mu_params_context *at);
 
 #endif /* MU_MODEL_DISCOVERY_H */

@@ -39,6 +39,7 @@ mu_apply_node_reset(struct mu_apply *apply, struct mu_state_node *node)
     struct mu_state_node_history *history;
     const char *resource = NULL;
     bool is_left = false;
+    bool is_promoted = false;
     uint32_t kept = 0;
     uint32_t i = 0;
 
@@ -59,8 +60,13 @@ mu_apply_node_reset(struct mu_apply *apply, struct mu_state_node *node)
         const struct mu_state_history *row = &history->rows[i];
 
         if (!resource || strcmp(resource, row->op.resource) != 0) {
+            const bool is_hidden = mu_safety_is_undiscoverable(state, node, row->op.resource);
+
             resource = row->op.resource;
-            is_left = mu_safety_must_keep_history(state, node, resource) ||
+            is_promoted = is_hidden && mu_evidence_may_be_promoted(state, row);
+            /* After a failed stop, only a user can vouch that the resource is inactive. */
+            is_left = (is_hidden && strcmp(row->op.name, "stop") == 0) ||
+                      mu_safety_must_keep_history(state, node, resource) ||
                       mu_evidence_runs_former_agent(state, node->id, resource);
         }
         if (is_left && row->slot != MU_SLOT_RECURRING) {
@@ -70,7 +76,7 @@ mu_apply_node_reset(struct mu_apply *apply, struct mu_state_node *node)
             /* Its end will never be known: it counts as running. */
             history->rows[kept - 1].op.name = mu_state_text(state, "monitor");
             history->rows[kept - 1].status = MU_OP_STATUS_DONE;
-            history->rows[kept - 1].rc = 0;
+            history->rows[kept - 1].rc = is_promoted ? MU_RC_PROMOTED : MU_RC_OK;
         }
     }
     history->count = kept;

@@ -125,6 +125,24 @@ awaits_former_agent(const struct mu_state *state, const struct mu_state_node *no
            (state->config->options.fencing_enabled || strcmp(last->op.name, "stop") != 0);
 }
 
+/* Clears the failures of a resource that stays on record as active. Where no probe can follow, only
+ * the last operation shows whether the resource is promoted. */
+static bool
+failures_clear(struct mu_state *state, const struct mu_state_node *node, const char *resource)
+{
+    const struct mu_state_filter monitors = {
+        .node_id = node->id, .resource = resource, .recurring_only = true, .interval_ms = -1};
+    const struct mu_state_filter failures = {
+        .node_id = node->id, .resource = resource, .failures_only = true};
+
+    if (!mu_safety_is_undiscoverable(state, node, resource) ||
+        awaits_former_agent(state, node, resource)) {
+        return mu_removed_retry_stop(state, node->id, resource);
+    }
+    (void)mu_state_forget(state, &monitors);
+    return mu_state_forget(state, &failures) > 0;
+}
+
 /* Forgets one resource on one node, so that it is looked at again; only its failure
  * while it is being changed or looked at. */
 static bool
@@ -154,8 +172,7 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
     }
     if (mu_safety_must_keep_history(state, node, resource) ||
         awaits_former_agent(state, node, resource)) {
-        return has_failed(state, node, resource) &&
-               mu_removed_retry_stop(state, node->id, filter.resource);
+        return has_failed(state, node, resource) && failures_clear(state, node, filter.resource);
     }
     if (is_all) {
         mu_former_agent_on_refresh(state, node->id, resource);
@@ -239,6 +256,31 @@ cleanup_node(struct mu_apply *apply, struct mu_state_node *node, const char *res
         if (mu_node_set_has(&set->nodes, (uint32_t)(node - state->nodes)) &&
             is_covered(state->config, set->row.op.resource, resource)) {
             is_changed |= cleanup_one(apply, node, set->row.op.resource, true);
+        }
+    }
+    return is_changed;
+}
+
+/* The history of the other nodes shows whether such a record is credible, so these go first. */
+static bool
+cleanup_undiscoverable(struct mu_apply *apply, struct mu_state_node *node,
+                       const struct mu_body_request *body)
+{
+    const struct mu_state *state = apply->state;
+    const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
+    bool is_changed = false;
+    uint32_t i = 0;
+
+    while (i < history->count) {
+        const char *id = history->rows[i].op.resource;
+
+        if (history->rows[i].slot == MU_SLOT_LAST &&
+            is_covered(state->config, id, body->resource) &&
+            mu_safety_is_undiscoverable(state, node, id) &&
+            cleanup_one(apply, node, id, body->is_all)) {
+            is_changed = true;
+        } else {
+            i++;
         }
     }
     return is_changed;
@@ -389,6 +431,9 @@ cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
     if (*resource && !is_known(state, resource)) {
         mu_errbuf_set(err, "resource \"%s\" not found", resource);
         return -ENOENT;
+    }
+    for (uint32_t i = 0; !*body->node && i < state->nodes_count; i++) {
+        is_changed |= cleanup_undiscoverable(apply, &state->nodes[i], body);
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];

@@ -107,6 +107,14 @@ later_monitor_find(const struct mu_state *state, const struct mu_state_history *
 }
 
 bool
+mu_evidence_has_exited(const struct mu_state *state, const struct mu_state_history *last)
+{
+    const struct mu_state_history *monitor = later_monitor_find(state, last);
+
+    return last->status != MU_OP_STATUS_PENDING && monitor && monitor->rc == MU_RC_NOT_RUNNING;
+}
+
+bool
 mu_evidence_may_be_promoted(const struct mu_state *state, const struct mu_state_history *row)
 {
     const struct mu_state_history *monitor;

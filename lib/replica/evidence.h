@@ -78,4 +78,7 @@ struct mu_state_history *mu_evidence_put_history(struct mu_state *state,
 bool mu_evidence_is_migration_target(const struct mu_state *state, const struct mu_state_node *node,
                                      const char *resource, const struct mu_state_history *own);
 
+/* Returns whether a recurring monitor has found the resource inactive since its last operation. */
+bool mu_evidence_has_exited(const struct mu_state *state, const struct mu_state_history *last);
+
 #endif /* MU_REPLICA_EVIDENCE_H */

@@ -21,7 +21,7 @@
 #include "replica/unproven.h"
 #include "sched/mounted.h"
 
-enum { TARGETS_MAX = 4, PROBES_MAX = 32 };
+enum { TARGETS_MAX = 4, PROBES_MAX = 32, SCRATCH_SIZE_MAX = 1 << 30 };
 
 /* What is looked up once about a resource before every node is examined. */
 struct subject {
@@ -847,28 +847,48 @@ mu_safety_awaits_voter(const struct mu_state *state, const char *resource)
                       !mu_discovery_is_disabled(state->config, subject.primitive, node->name));
 }
 
+/* This is how "muster unprotect" makes the cluster forget a service that keeps running. No node can
+ * start a second instance of it. */
 static bool
-is_undiscoverable(const struct mu_state *state, const struct mu_state_node *node,
-                  uint32_t primitive)
+is_given_up(const struct mu_state *state, const char *resource, uint32_t primitive)
 {
-    const struct mu_config_resource *resource = &state->config->resources[primitive];
+    return !mu_safety_is_managed(state, resource) &&
+           MU_ALL(node, state->nodes, state->nodes_count,
+                  mu_discovery_is_banned(state->config, primitive, node->name));
+}
 
-    return mu_state_level(state) >= MU_FEATURE_UNDISCOVERED &&
-           resource->agent_class != MU_AGENT_FENCE && resource->remote_node == MU_CONFIG_NONE &&
-           mu_discovery_excludes_node(state->config, primitive, node->name, state->wall_ms);
+bool
+mu_safety_is_undiscoverable(const struct mu_state *state, const struct mu_state_node *node,
+                            const char *resource)
+{
+    const struct mu_state_history *last = mu_evidence_find_last_op(state, node->id, resource);
+    struct mu_params_context at = {.config = state->config,
+                                   .resource = mu_state_find_primitive(state->config, resource),
+                                   .now_ms = state->wall_ms};
+    struct mu_arena arena;
+    bool is_forbidden;
+
+    if (!last || mu_evidence_get_activity(state, last) != MU_HOLD_YES ||
+        at.resource == MU_CONFIG_NONE || mu_state_level(state) < MU_FEATURE_UNDISCOVERED ||
+        !mu_discovery_is_limited(state->config, at.resource)) {
+        return false;
+    }
+    mu_arena_init(&arena, SCRATCH_SIZE_MAX);
+    at.node = mu_state_node_status(state, node->id, &arena);
+    is_forbidden = mu_discovery_forbids_probe(&at);
+    mu_arena_done(&arena);
+    return is_forbidden && !is_given_up(state, resource, at.resource);
 }
 
 /* A ban without discovery is also the remedy for an agent that fails on a node, or that mistakes
- * the instance of another node for its own. With such a ban, "muster unprotect" also makes the
- * cluster forget an unmanaged service that keeps running. */
+ * the instance of another node for its own. */
 static bool
 is_record_credible(const struct mu_state *state, const struct mu_state_node *node,
                    const char *resource)
 {
     const struct mu_state_history *last = mu_evidence_find_last_op(state, node->id, resource);
 
-    return last && mu_safety_is_managed(state, resource) &&
-           (last->status == MU_OP_STATUS_PENDING || !mu_evidence_is_failure(last)) &&
+    return !mu_evidence_is_failure(last) && !mu_evidence_has_exited(state, last) &&
            (strcmp(last->op.name, "monitor") != 0 || mu_evidence_may_be_promoted(state, last) ||
             !mu_safety_may_run(state, resource, node));
 }
@@ -877,10 +897,11 @@ bool
 mu_safety_must_keep_history(const struct mu_state *state, const struct mu_state_node *node,
                             const char *resource)
 {
-    return (mu_removed_is_unconfigured(state, resource) ||
-            (is_undiscoverable(state, node, mu_state_find_primitive(state->config, resource)) &&
-             is_record_credible(state, node, resource))) &&
-           mu_safety_hold(state, node, resource) == MU_HOLD_YES;
+    if (mu_removed_is_unconfigured(state, resource)) {
+        return mu_safety_hold(state, node, resource) == MU_HOLD_YES;
+    }
+    return mu_safety_is_undiscoverable(state, node, resource) &&
+           is_record_credible(state, node, resource);
 }
 
 bool

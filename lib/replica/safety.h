@@ -40,6 +40,11 @@ void mu_safety_keep_probed(const struct mu_state *state, bool *is_probed);
 bool mu_safety_may_run(const struct mu_state *state, const char *resource,
                        const struct mu_state_node *except);
 
+/* Returns whether 'resource' is recorded as active on 'node', where resource-discovery forbids its
+ * probe. An unmanaged resource that is banned from all nodes does not count. */
+bool mu_safety_is_undiscoverable(const struct mu_state *state, const struct mu_state_node *node,
+                                 const char *resource);
+
 /* Returns whether 'resource' is active on 'node', where no probe would find it again. */
 bool mu_safety_must_keep_history(const struct mu_state *state, const struct mu_state_node *node,
                                  const char *resource);
