@@ -274,6 +274,9 @@ class Review(LabTest):
         self.good("--wait", "configure", "delete", "mail")
         return self.update, f"primitive mail {DUMMY}"
 
+    def case_undiscoverable(self):
+        return self.update, "location hide web resource-discovery=never rule -inf: #kind eq cluster"
+
     def case_ignored(self):
         return self.update, "clone webs web meta clone-max=2000"
 

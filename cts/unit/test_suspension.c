@@ -141,6 +141,50 @@ START_TEST(test_review_of_a_new_agent_beside_an_older_member)
 }
 END_TEST
 
+START_TEST(test_review_of_limited_discovery)
+{
+    static const struct {
+        const char *node;
+        const char *discovery;
+        const char *is_managed;
+        enum mu_code code;
+    } cases[] = {
+        {"n1", "never", "true", MU_CODE_RESOURCE}, {"n2", "exclusive", "false", MU_CODE_RESOURCE},
+        {"n2", "never", "true", MU_CODE_NONE},     {"n1", "exclusive", "true", MU_CODE_NONE},
+        {"n1", "never", "false", MU_CODE_NONE},
+    };
+    struct mu_state *state;
+    struct mu_state_history *row;
+
+    start(0);
+    state = &lone.core->state;
+    row = mu_state_put_history(
+        state, &(struct mu_state_history){
+                   .node_id = 1, .op = {.resource = "db", .name = "start"}, .slot = MU_SLOT_LAST});
+    row->status = MU_OP_STATUS_DONE;
+    row->rc = row->expected_rc = MU_RC_OK;
+    row->call_id = state->next_call_id++;
+    for (size_t i = 0; i < MU_COUNT(cases); i++) {
+        struct mu_review review = {.arena = &lone.arena};
+        const char *xml = mu_text_make(
+            &lone.arena,
+            "<configuration><resources>%s</resources><constraints><rsc_location id='l' rsc='db' "
+            "node='%s' score='-INFINITY' resource-discovery='%s'/></constraints><rsc_defaults>"
+            "<meta_attributes id='m'><nvpair id='v' name='is-managed' value='%s'/>"
+            "</meta_attributes></rsc_defaults></configuration>",
+            PRIMITIVE("db"), cases[i].node, cases[i].discovery, cases[i].is_managed);
+        const struct mu_request request = {.type = MU_REQUEST_CONFIG,
+                                           .xml = {(const void *)xml, strlen(xml)}};
+
+        ck_assert_int_eq(
+            mu_review_propose_config(&review, snapshot_make(), &request, &(struct mu_errbuf){0}),
+            0);
+        (void)mu_review_run(&review);
+        last_finding_expect(&review, cases[i].code, false);
+    }
+}
+END_TEST
+
 START_TEST(test_patterns)
 {
     static const char *const cheap[] = {
@@ -505,6 +549,7 @@ main(void)
     tcase_add_loop_test(tests, test_failures_reduce_the_model_until_a_retry, 0, 3);
     tcase_add_test(tests, test_a_failed_retry_omits_no_more);
     tcase_add_test(tests, test_unfinished_review);
+    tcase_add_test(tests, test_review_of_limited_discovery);
     tcase_add_test(tests, test_review_of_a_new_agent_beside_an_older_member);
     tcase_add_loop_test(tests, test_a_stored_excess_suspends_planning_until_it_is_removed, 0,
                         MU_COUNT(oversized));

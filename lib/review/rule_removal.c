@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The rules about what a change removes: running resources, and records of the state of data.
+/* The rules about what a change removes: running resources, their probes, and data records.
  *
  * Invariant: a change that removes no resource and concerns no promotable clone costs neither a
  * plan nor a second parse. */
@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "crm/data_record.h"
 #include "crm/preserve.h"
+#include "model/discovery.h"
 #include "model/names.h"
 #include "model/params.h"
 #include "review/rule.h"
@@ -301,6 +302,62 @@ mu_rule_check_removes_volume(struct mu_review *review)
 
             mu_rule_report(review, id, message)->remedies.advice =
                 "keep the volume, or first copy the data back with \"muster unprotect\"";
+        }
+    }
+}
+
+static bool
+is_probe_forbidden(const struct mu_snapshot *snapshot, const char *id, const char *node)
+{
+    const uint32_t primitive = mu_config_find_resource(snapshot->config, id);
+    const uint32_t index = mu_status_find_node(snapshot->status, node);
+
+    return primitive != MU_CONFIG_NONE && index != MU_CONFIG_NONE &&
+           mu_discovery_forbids_probe(
+               &(struct mu_params_context){.config = snapshot->config,
+                                           .resource = primitive,
+                                           .node = &snapshot->status->nodes[index],
+                                           .now_ms = snapshot->now_ms});
+}
+
+/* "muster unprotect" bans an unmanaged service from all nodes, and wants it to be forgotten. */
+static bool
+loses_probe(const struct mu_review_outcome *outcome, const struct mu_plan_placement *place)
+{
+    const struct mu_snapshot *after = outcome->after;
+    const char *id = after->config->resources[place->primitive].id;
+    const char *node = after->status->nodes[place->node].name;
+
+    return is_probe_forbidden(after, id, node) && !is_probe_forbidden(outcome->before, id, node) &&
+           (place->is_managed ||
+            !MU_ALL(one, after->status->nodes, after->status->nodes_count,
+                    mu_discovery_is_banned(after->config, place->primitive, one->name)));
+}
+
+/* The history is not stored on disk, so only a probe can find a resource after a cold start. */
+void
+mu_rule_check_undiscoverable(struct mu_review *review)
+{
+    const struct mu_plan *plan = mu_outcome_get_plan(review->outcome);
+    const struct mu_snapshot *after = review->outcome->after;
+    const bool is_limited = MU_ANY(one, after->config->locations, after->config->locations_count,
+                                   one->discovery != MU_DISCOVERY_ALWAYS);
+    unsigned count = 0;
+
+    for (uint32_t i = 0; is_limited && i < plan->before_count && count < NAMES_COUNT_MAX; i++) {
+        const struct mu_plan_placement *place = &plan->before[i];
+
+        if (place->primitive != MU_CONFIG_NONE && place->node != MU_PLAN_NONE &&
+            loses_probe(review->outcome, place)) {
+            const char *id = after->config->resources[place->primitive].id;
+            const char *message = mu_text_make(
+                review->arena,
+                "resource \"%s\" is active on node \"%s\" and would no longer be probed there, so it can run twice if the cluster restarts before it has stopped",
+                id, after->status->nodes[place->node].name);
+
+            mu_rule_report(review, id, message)->remedies.advice =
+                "limit resource-discovery only after \"muster status\" shows that the resource has left the node";
+            count++;
         }
     }
 }
