@@ -406,8 +406,8 @@ struct mu_config {
     struct mu_zone *zone; /* Of dates without one. UTC, until whoever has
                              read the configuration fills it in: all rules
                              look here. */
-    struct mu_config_options options;   /* Sets with a rule left out; see
-                                           mu_config_options_at(). */
+    struct mu_config_options options;   /* Sets with a rule count only in a replica; see
+                                           mu_state_resolve_options(), mu_config_options_at(). */
     struct mu_config_blocks properties; /* All property sets, by precedence. */
     struct mu_config_blocks resource_defaults;
     struct mu_config_blocks op_defaults;

@@ -13,10 +13,30 @@ static const char DETAILS[] =
 static const char KEPT_META[] =
     "container is-managed maintenance remote-addr remote-node remote-port";
 
+/* All replicas must obey the same options, so a property set keeps its rule. A rule with a reference
+ * is the exception, because it would have another meaning without the reference. */
+static bool
+is_rule_kept(const struct mu_doc_element *rule)
+{
+    const struct mu_doc_element *owner = rule;
+
+    while (mu_doc_is(owner, "rule")) {
+        owner = mu_doc_parent(owner);
+    }
+    MU_DOC_FOREACH_IN_TREE(element, rule)
+    {
+        if (mu_doc_get(element, "id-ref")) {
+            return false;
+        }
+    }
+    return mu_doc_is(owner, "cluster_property_set");
+}
+
 static bool
 is_detail(const struct mu_doc_element *element, bool has_levels)
 {
     const char *name = mu_doc_get(element, "name");
+    const struct mu_doc_element *rule = mu_doc_first_named(element, "rule");
 
     if (mu_doc_is(mu_doc_parent(element), "meta_attributes")) {
         return !name || !mu_names_is_among(name, KEPT_META);
@@ -26,7 +46,7 @@ is_detail(const struct mu_doc_element *element, bool has_levels)
         return has_levels;
     }
     return mu_names_is_among(mu_doc_name(element), DETAILS) || mu_doc_get(element, "id-ref") ||
-           mu_doc_first_named(element, "rule");
+           (rule && !is_rule_kept(rule));
 }
 
 void

@@ -169,6 +169,24 @@ await_stalled_nodes(struct mu_state *state, const struct mu_body_tick *body)
     }
 }
 
+/* A property set that takes or loses effect outdates the plan, as a new configuration does. */
+static void
+set_wall_clock(struct mu_apply *apply, int64_t wall_ms)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_rule_input before = {.now_ms = state->wall_ms};
+    const struct mu_rule_input after = {.now_ms = wall_ms};
+
+    state->wall_ms = wall_ms;
+    if (state->config && mu_state_level(state) >= MU_FEATURE_OPTION_RULES &&
+        MU_ANY(set, state->config->properties.blocks, state->config->properties.count,
+               mu_rule_is_true(set->rule, &before, NULL) !=
+                   mu_rule_is_true(set->rule, &after, NULL))) {
+        mu_state_resolve_options(state, state->config);
+        mu_apply_touch(apply);
+    }
+}
+
 /* Cluster time moves; what was due by it happens, in the same order on every
  * node. */
 static void
@@ -186,7 +204,7 @@ tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
     /* One TICK from a clock that has jumped ahead ends no lease. */
     mu_ticket_expire(apply, expected_ms < body->wall_ms ? expected_ms : body->wall_ms);
     state->time_ms += elapsed_ms;
-    state->wall_ms = body->wall_ms;
+    set_wall_clock(apply, body->wall_ms);
     state->is_config_waiting = false; /* It would have come by now. */
     mu_apply_jobs_propose(apply);
     if (body->has_zone) {

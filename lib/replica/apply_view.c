@@ -209,6 +209,7 @@ members_replace(struct mu_apply *apply, const struct mu_body_view *view,
     }
     state->members = members;
     state->members_count = view->members_count;
+    mu_state_resolve_options(state, state->config);
 }
 
 /* While the source was away from the group the others may have gone on. Of those who are

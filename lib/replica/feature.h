@@ -96,6 +96,8 @@ enum {
     MU_FEATURE_UNPROVEN = 10,
     /* A probe does not replace the presumption that another agent runs a removed resource. */
     MU_FEATURE_LATE_PROBE = 10,
+    /* Property sets with a rule apply to the replica, as they do to the scheduler. */
+    MU_FEATURE_OPTION_RULES = 10,
     /* A member answers the node query COPY. */
     MU_FEATURE_COPY = 10,
     /* No member asks regexec() for unsafe submatches; see model/pattern.h. */

@@ -168,6 +168,7 @@ former_config_find_resource(struct origin *origin, const struct mu_state *state,
         origin->probes = NULL;
         origin->config =
             last_config_with_resource(&origin->arena, state, resource, NULL, &origin->budget);
+        mu_state_resolve_options(state, origin->config);
     }
     return mu_state_find_primitive(origin->config, resource);
 }

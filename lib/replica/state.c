@@ -99,6 +99,21 @@ text_set(struct mu_state *state, struct mu_span xml, struct mu_digest digest)
     state->config_digest = digest;
 }
 
+void
+mu_state_resolve_options(const struct mu_state *state, const struct mu_config *config)
+{
+    /* Before its first view, a state has neither a time nor a feature level. */
+    const bool do_rules_apply =
+        state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_OPTION_RULES;
+    /* The caller owns the configuration, and may modify it. */
+    /* NOLINTNEXTLINE(performance-no-int-to-ptr) */
+    struct mu_config *own = (struct mu_config *)(uintptr_t)config;
+
+    if (own) {
+        mu_config_options_at(own, do_rules_apply ? state->wall_ms : INT64_MIN, &own->options, NULL);
+    }
+}
+
 /* All else on its arena is gone. */
 static void
 config_set(struct mu_state *state, struct mu_span xml, struct mu_digest digest,
@@ -106,6 +121,7 @@ config_set(struct mu_state *state, struct mu_span xml, struct mu_digest digest,
 {
     state->config = config;
     *config->zone = state->zone;
+    mu_state_resolve_options(state, config);
     state->config_room_size = 0;
     text_set(state, xml, digest);
     state->config_size = state->config_arena->used;
@@ -172,6 +188,7 @@ mu_state_set_zone(struct mu_state *state, const struct mu_zone *zone)
     state->zone = *zone;
     if (state->config) {
         *state->config->zone = *zone;
+        mu_state_resolve_options(state, state->config);
     }
 }
 

@@ -601,6 +601,11 @@ MU_NODISCARD bool mu_state_find_part(const struct mu_state *state, struct mu_are
 void mu_state_take_part(struct mu_state *state, struct mu_span xml,
                         struct mu_digest digest, const struct mu_config_part *part);
 
+/* Sets the options of 'config', which can be null, to their values at state->wall_ms. The options
+ * of state->config must follow from the encoded state alone, so call this function whenever that
+ * time, the zone or the feature level has changed. */
+void mu_state_resolve_options(const struct mu_state *state, const struct mu_config *config);
+
 /* From now on dates without an offset are in 'zone'. */
 void mu_state_set_zone(struct mu_state *state, const struct mu_zone *zone);
 
