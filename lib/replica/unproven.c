@@ -219,6 +219,14 @@ mu_unproven_has_block_on(const struct mu_state *state, uint32_t node_id)
                   block->node_id == node_id && !mu_unproven_is_suspended(state, block));
 }
 
+int64_t
+mu_unproven_reset_wait_ms(const struct mu_state *state, const struct mu_state_node *node)
+{
+    return node->state == MU_NODE_STATE_DOWN && mu_unproven_has_block_on(state, node->id)
+               ? node->remote.failed_ms + node->remote.lease_wait_ms - state->time_ms
+               : 0;
+}
+
 bool
 mu_unproven_unblock(struct mu_state *state, uint32_t node_id, const char *resource)
 {

@@ -55,6 +55,10 @@ bool mu_unproven_is_suspended(const struct mu_state *state, const struct mu_stat
 
 bool mu_unproven_has_block_on(const struct mu_state *state, uint32_t node_id);
 
+/* A lost remote node with a block counts as down, but resets unless it is connected within its
+ * lease. Returns the time until then, which is positive only for such a node. */
+int64_t mu_unproven_reset_wait_ms(const struct mu_state *state, const struct mu_state_node *node);
+
 /* Ends the blocks on a node of all that belongs to the configured 'resource' (empty: all), and
  * deletes their history there. */
 bool mu_unproven_unblock(struct mu_state *state, uint32_t node_id, const char *resource);
