@@ -84,7 +84,7 @@ MUTANTS = [
         Edit("lib/node/force.c", "(void)mu_core_add(core, MU_EFFECT_UNBLOCK_QUORUM);", "")],
         "force"),
     Mutant("conflict-lost", "F2: .* is not kept", [
-        Edit("lib/node/conflict.c", "is_in_history(core, xml, newest->index)", "true")],
+        Edit("lib/node/conflict.c", "is_in_history(core, xml, newest)", "true")],
         "force"),
     Mutant("survivor-stays-armed", "F1: ", [
         Edit("lib/node/arming.c", "return is_quorum_forced(core) ||", "return false ||")],

@@ -19,7 +19,14 @@
 static const int64_t RETRY_MS = 10000;
 
 static bool
-is_in_history(struct mu_core *core, struct mu_span xml, uint64_t index)
+is_same_revision(const struct mu_revision *own, const struct mu_revision *other)
+{
+    return other->index == own->index && other->author.wall_ms == own->author.wall_ms &&
+           strcmp(other->author.node, own->author.node) == 0;
+}
+
+static bool
+is_in_history(struct mu_core *core, struct mu_span xml, const struct mu_revision *own)
 {
     const struct mu_state *state = &core->state;
 
@@ -27,9 +34,10 @@ is_in_history(struct mu_core *core, struct mu_span xml, uint64_t index)
         const struct mu_revision *revision = &state->revisions.items[i];
         struct mu_span content;
 
-        if (revision->index == index &&
-            mu_revision_content(state, revision, &core->scratch, &content) == 0 &&
-            mu_span_is_equal(content, xml)) {
+        if (revision->index == own->index &&
+            (mu_revision_content(state, revision, &core->scratch, &content) == 0
+                 ? mu_span_is_equal(content, xml)
+                 : is_same_revision(own, revision))) {
             return true;
         }
     }
@@ -65,9 +73,7 @@ revision_message_make(struct mu_arena *arena, const struct mu_revision *former)
 static bool
 is_revision_in_log(const struct mu_revision *own, const struct mu_revisions *log)
 {
-    return MU_ANY(other, log->items, log->count,
-                  other->index == own->index && other->author.wall_ms == own->author.wall_ms &&
-                      strcmp(other->author.node, own->author.node) == 0);
+    return MU_ANY(other, log->items, log->count, is_same_revision(own, other));
 }
 
 /* Without a shared revision, the fork can be as old as the first one. */
@@ -88,7 +94,7 @@ mu_conflict_check_config(struct mu_core *core, struct mu_span xml, const struct 
     const struct mu_revision *newest = &log->items[log->count - 1];
     struct mu_arena *arena = &core->boot_arena; /* Conflicts are rare. */
 
-    if (is_in_history(core, xml, newest->index)) {
+    if (is_in_history(core, xml, newest)) {
         return false;
     }
     if (!mu_span_is_equal(xml, core->force.conflict.xml)) {
