@@ -30,13 +30,15 @@
  *                          a client of the node asks for a fencing
  *   unguard NODE SECONDS   kill -9 of its guard, which is away for so long
  *   leases                 shows what each node reports about its lease
- *   warnings               shows the reported split brains, postponements and unknown remote nodes
+ *   warnings               shows the reported split brains, postponements, unknown remote nodes
+ *                          and saved jobs
  *   fencings               shows the fencing history
  *   reconnect NODE         its daemon loses Corosync, and has it back at once
  *   damage NODE            its disk cannot be read any more
  *   disk NODE full|ok      its disk has no space for configurations; it has again
  *   force NODE             a client of the node asks for a forced start
  *   clearstate NODE TARGET it confirms that a node is off
+ *   submit NODE            a client of the node submits a held job
  *   fork                   the next forced start may lose revisions
  *   unwitness SECONDS      the witness is away for so long
  *   leave NODE, start NODE the daemon is asked to stop; it is started again
@@ -86,6 +88,7 @@
 #include "base/text.h"
 #include "cts/script/script_remote.h"
 #include "cts/sim/sim.h"
+#include "job/lost.h"
 #include "model/failure_mark.h"
 #include "model/lease.h"
 #include "node/core.h"
@@ -439,6 +442,7 @@ show_warnings(const struct script *script)
         const struct mu_core_splits *splits = core ? mu_core_get_splits(core) : NULL;
         const char *postponed = mu_state_get_attribute(node, MU_DAMPER_ATTRIBUTE);
         const char *strays = mu_state_get_attribute(node, MU_REMOVED_STRAYS_ATTRIBUTE);
+        const char *jobs = mu_state_get_attribute(node, MU_JOB_LOST_ATTRIBUTE);
 
         for (uint32_t k = 0; splits && k < splits->count; k++) {
             fprintf(script->out, "  %s: split brain with n%" PRIu32 "%s\n", node->name,
@@ -446,6 +450,9 @@ show_warnings(const struct script *script)
         }
         if (postponed) {
             fprintf(script->out, "  %s: %s is postponed\n", node->name, postponed);
+        }
+        if (jobs) {
+            fprintf(script->out, "  %s: saved jobs: %s\n", node->name, jobs);
         }
         if (strays) {
             fprintf(script->out, "  %s: unknown remote nodes: %s\n", node->name, strays);
@@ -758,6 +765,22 @@ is_command(char **words, unsigned count, const char *name, unsigned least)
     return strcmp(words[0], name) == 0 && count >= least;
 }
 
+/* Performs a command that changes the job table. Returns false if 'words' are none. */
+static bool
+entry_submit(struct script *script, char **words, unsigned count)
+{
+    static const struct mu_job_entry job = {
+        .type = MU_JOB_ENTRY_SUBMIT,
+        .job = {.user = "alice", .name = "held", .series = "", .parts = 1, .is_held = true}};
+
+    if (is_command(words, count, "submit", 2)) {
+        mu_sim_procedure_submit(script->sim, node_of(script, words[1]), &job);
+    } else {
+        return false;
+    }
+    return true;
+}
+
 /* Commands that make something happen. */
 static bool
 act(struct script *script, char **words, unsigned count)
@@ -837,7 +860,7 @@ act(struct script *script, char **words, unsigned count)
     } else if (is_command(words, count, "fill", 3) || is_command(words, count, "stall", 3)) {
         impair_disk(script, words);
     } else {
-        return mu_script_remote_act(sim, words, count);
+        return entry_submit(script, words, count) || mu_script_remote_act(sim, words, count);
     }
     return true;
 }

@@ -81,6 +81,25 @@ job_describe(const struct mu_job *job, struct mu_text_buffer *text)
     }
 }
 
+static bool
+is_same_job(const struct mu_job *job, const struct mu_job *other)
+{
+    return other->incarnation == job->incarnation && other->request == job->request;
+}
+
+bool
+mu_job_lost_has_fork(const struct mu_jobs *stored, const struct mu_jobs *current)
+{
+    for (uint32_t i = 0; i < stored->jobs_count; i++) {
+        const struct mu_job *known = mu_job_table_find(current, stored->jobs[i].id);
+
+        if (known && !is_same_job(&stored->jobs[i], known)) {
+            return true;
+        }
+    }
+    return stored->next_job > current->next_job;
+}
+
 uint32_t
 mu_job_lost_describe(const struct mu_jobs *stored, const struct mu_jobs *current,
                      struct mu_text_buffer *text)
@@ -92,8 +111,7 @@ mu_job_lost_describe(const struct mu_jobs *stored, const struct mu_jobs *current
         const struct mu_job *known = mu_job_table_find(current, job->id);
 
         /* The forced nodes can have given the ID to another job. */
-        if (job->ended_ms == 0 &&
-            (!known || known->incarnation != job->incarnation || known->request != job->request)) {
+        if (job->ended_ms == 0 && (!known || !is_same_job(job, known))) {
             job_describe(job, text);
             if (!known && job->id < current->next_job) {
                 mu_text_buffer_add(text, "  warning: might have finished; the cluster has "

@@ -430,6 +430,21 @@ is_revision_expired(const struct mu_core *core, const struct record *record)
            mu_state_epoch_generation(state->epoch) == 0 && has_earlier_peer(core);
 }
 
+/* A half can have stored jobs without changing the configuration. A batch that is still proposed
+ * is not lost. */
+static bool
+have_jobs_forked(struct mu_core *core, struct mu_jobs *stored)
+{
+    const struct mu_state *state = &core->state;
+
+    if (core->storage.promised_count >= mu_state_majority(state) ||
+        (state->proposal.is_present && state->proposal.index == core->storage.record.place.index)) {
+        return false;
+    }
+    steps_replay(core, stored, &core->scratch);
+    return mu_job_lost_has_fork(stored, &state->jobs);
+}
+
 void
 mu_storage_compare(struct mu_core *core)
 {
@@ -450,7 +465,7 @@ mu_storage_compare(struct mu_core *core)
         (record.revisions.count > 0 && (own != theirs || !is_revision_expired(core, &record)) &&
          mu_conflict_check_config(core, record.xml, &record.revisions)) ||
         own != theirs;
-    if (core->storage.record.is_superseded) {
+    if (core->storage.record.is_superseded || have_jobs_forked(core, &record.jobs)) {
         mu_conflict_record_lost_jobs(core, lost_jobs_describe(core, &(struct mu_span){0}));
     }
 }
