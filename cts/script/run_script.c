@@ -39,6 +39,8 @@
  *   force NODE             a client of the node asks for a forced start
  *   clearstate NODE TARGET it confirms that a node is off
  *   submit NODE            a client of the node submits a held job
+ *   drill NODE ORIGIN      it starts a live drill that puts a node in standby
+ *   abort NODE             it aborts that drill
  *   fork                   the next forced start may lose revisions
  *   unwitness SECONDS      the witness is away for so long
  *   leave NODE, start NODE the daemon is asked to stop; it is started again
@@ -775,6 +777,10 @@ entry_submit(struct script *script, char **words, unsigned count)
 
     if (is_command(words, count, "submit", 2)) {
         mu_sim_procedure_submit(script->sim, node_of(script, words[1]), &job);
+    } else if (is_command(words, count, "drill", 3)) {
+        mu_sim_drill_start(script->sim, node_of(script, words[1]), node_of(script, words[2]));
+    } else if (is_command(words, count, "abort", 2)) {
+        mu_sim_drill_abort(script->sim, node_of(script, words[1]));
     } else {
         return false;
     }

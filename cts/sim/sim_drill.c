@@ -119,6 +119,27 @@ drill_start(struct mu_sim *sim, uint32_t node, const struct mu_state *state)
     request_submit(sim, node, (struct mu_procedure_request){.node = drill.origin, .drill = drill});
 }
 
+void
+mu_sim_drill_start(struct mu_sim *sim, uint32_t node, uint32_t origin)
+{
+    const struct mu_drill_record drill = {.owner = ++sim->drill.owner,
+                                          .method = MU_DRILL_STANDBY,
+                                          .origin = sim->nodes[origin].name,
+                                          .timeout_ms = MU_DRILL_LIFETIME_MS,
+                                          .user = "root",
+                                          .message = "of a live drill"};
+
+    mu_sim_procedure_init(sim);
+    sim->drill.serial = 0;
+    request_submit(sim, node, (struct mu_procedure_request){.node = drill.origin, .drill = drill});
+}
+
+void
+mu_sim_drill_abort(struct mu_sim *sim, uint32_t node)
+{
+    request_submit(sim, node, (struct mu_procedure_request){.action = MU_PROCEDURE_CANCEL});
+}
+
 /* The command is killed when the faults end, at the latest. */
 static void
 on_poll(struct mu_sim *sim, const struct mu_sim_event *event)
@@ -143,7 +164,7 @@ on_poll(struct mu_sim *sim, const struct mu_sim_event *event)
             drill_start(sim, node, state);
         }
     } else if (draw(sim, 0, 60) == 0) {
-        request_submit(sim, node, (struct mu_procedure_request){.action = MU_PROCEDURE_CANCEL});
+        mu_sim_drill_abort(sim, node);
     } else if (sim->drill.fence_target && sim->drill.fence_target != node &&
                progress->stage == MU_DRILL_LEAVING && progress->is_applied) {
         mu_sim_client_fence(sim, node, sim->drill.fence_target, NULL);

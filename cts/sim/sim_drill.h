@@ -28,6 +28,10 @@ struct mu_sim_drill {
 
 void mu_sim_drill_init(struct mu_sim *sim);
 
+/* For scripts: a client of 'node' starts a drill that puts 'origin' in standby, or aborts it. */
+void mu_sim_drill_start(struct mu_sim *sim, uint32_t node, uint32_t origin);
+void mu_sim_drill_abort(struct mu_sim *sim, uint32_t node);
+
 /* Starts a drill in the recovered cluster, if the faults have admitted none. Returns whether it
  * did. */
 bool mu_sim_drill_advance(struct mu_sim *sim, const struct mu_state *state);

@@ -162,6 +162,7 @@ drill_step(struct mu_arena *arena, const struct mu_procedure_input *input)
 
         facts.is_refused = !mu_procedure_edit_make_request(&edit, state, arena, &step.request);
         facts.is_edited = step.request.xml.size == 0;
+        step.request.base_revision = mu_revision_make_drill_base(arena, state);
         /* A fenced node is already in standby (replica/drill_fence.h). */
         step.is_disruptive =
             next.drill.progress.stage == MU_DRILL_LEAVING && !next.drill.progress.is_fenced;

@@ -228,7 +228,8 @@ proposal_check(struct mu_apply *apply, struct mu_body_config *body, struct mu_do
                            "progress; try again");
         return -EAGAIN;
     }
-    if (*body->base_revision && strcmp(body->base_revision, revision) != 0) {
+    if (*body->base_revision && strcmp(body->base_revision, revision) != 0 &&
+        strcmp(body->base_revision, mu_revision_make_drill_base(apply->scratch, state)) != 0) {
         mu_errbuf_set(err,
                       "cannot apply the change: another user or program "
                       "changed the configuration first (it is at revision %s, "

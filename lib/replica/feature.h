@@ -24,6 +24,8 @@ enum {
     MU_FEATURE_PROCEDURE = 9,
     /* The job table records the drains that the cluster directs. */
     MU_FEATURE_DIRECTED_DRAIN = 10,
+    /* The edit of a live drill applies only until the drill takes its next step. */
+    MU_FEATURE_DRILL_BASE = 10,
     /* The safety check awaits the probes of a resource that some nodes do not probe. */
     MU_FEATURE_PARTIAL_PROBES = 9,
     /* An executor can extend the deadline of an operation; a notification waits for a monitor. */

@@ -255,6 +255,21 @@ mu_revision_newest(const struct mu_state *state)
     return log->count > 0 ? &log->items[log->count - 1] : NULL;
 }
 
+const char *
+mu_revision_make_drill_base(struct mu_arena *arena, const struct mu_state *state)
+{
+    const struct mu_drill_record *drill = &state->jobs.procedures.drill;
+    const char *revision = mu_text_make(arena, "%lld.%lld", (long long)state->admin_epoch,
+                                        (long long)state->config_epoch);
+
+    if (mu_state_level(state) < MU_FEATURE_DRILL_BASE ||
+        !mu_procedure_has_drill(&state->jobs.procedures)) {
+        return revision;
+    }
+    return mu_text_make(arena, "%s/%llu.%u", revision, (unsigned long long)drill->owner,
+                        drill->progress.serial);
+}
+
 /* "12", "0.12" or "0.12.3"; the third number does not count configurations. */
 static bool
 number_parse(const char *text, int64_t *ret_admin, int64_t *ret_epoch,

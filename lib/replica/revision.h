@@ -105,6 +105,10 @@ bool mu_revision_is_by_cluster(const struct mu_revision_author *author);
 /* Tells whether 'log' fits a state whose newest configuration is 'index'. */
 bool mu_revision_is_sound(const struct mu_revisions *log, uint64_t index);
 
+/* Returns the base revision for an edit of the live drill. It includes the drill's step, because a
+ * drill can advance or finish without a new revision. */
+const char *mu_revision_make_drill_base(struct mu_arena *arena, const struct mu_state *state);
+
 /* Returns the newest entry, or null when there is none. */
 const struct mu_revision *mu_revision_newest(const struct mu_state *state);
 
