@@ -34,6 +34,7 @@ static struct mu_arena rows;
 static struct mu_arena configuration;
 static struct mu_arena scratch;
 static struct mu_state state;
+static bool is_submitting;
 static const struct mu_update *const update = &state.jobs.update;
 
 /* The cluster has no fencing, and no node may run 'resources'. */
@@ -107,6 +108,7 @@ step_compute(void)
         .state = &state,
         .snapshot = mu_state_make_snapshot(&state, NODES, state.wall_ms, &scratch),
         .is_idle = true,
+        .is_submitting = is_submitting,
         .is_coordinator = true};
 
     return mu_procedure_step(&scratch, &input);
@@ -712,6 +714,10 @@ START_TEST(test_an_expired_drill_ends_with_an_outcome)
     ck_assert_int_eq(commit(mu_procedure_make_entry(request, &scratch)), 0);
     step_commit();
     state.wall_ms += _i == 0 ? 3600000 : -3600000;
+    /* Even an expired stage waits for an edit that is not proposed yet. */
+    is_submitting = true;
+    ck_assert_uint_eq(step_make().update.size, 0);
+    is_submitting = false;
     step_commit();
     ck_assert_int_eq(progress->stage, MU_DRILL_RELEASING);
     ck_assert_int_eq(progress->outcomes[MU_DRILL_LEAVING].cause, MU_DRILL_CAUSE_TIMEOUT);
