@@ -885,6 +885,9 @@ migrate_read_from_failed(struct mu_history *history)
     }
     history->resource->role = MU_ROLE_STARTED;
     to = op_find(&move, move.source, MU_OP_TASK_MIGRATE_TO, true);
+    if (to && !history->resource->is_unique && has_newer_state(&move, move.target, move.op, true)) {
+        return; /* The source's own history counts it, as another instance. */
+    }
     if (!is_unknown_on(&move, move.source) &&
         !has_newer_state(&move, move.source, to ? to : move.op, to != NULL) &&
         is_online(&move, move.source)) {
