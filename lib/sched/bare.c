@@ -25,6 +25,7 @@
 #include "sched/probe.h"
 #include "sched/probe_set.h"
 #include "sched/propagate.h"
+#include "sched/recurring.h"
 #include "sched/remote.h"
 #include "sched/remote_order.h"
 #include "sched/remote_place.h"
@@ -171,6 +172,7 @@ mu_bare_plan(struct mu_sched *sched)
     mu_migrate_order(sched);
     mu_propagate_run(sched);
     mu_probe_set_prune(sched);
+    mu_recurring_prune(sched);
     mu_notify_run(sched);
     mu_flight_release(sched);
     mu_clone_order_instances(sched);

@@ -166,6 +166,18 @@ stays_stopped(const struct mu_sched *sched, const struct mu_sched_resource *reso
            !mu_action_has(start, MU_FLAG_RUNNABLE);
 }
 
+void
+mu_recurring_prune(struct mu_sched *sched)
+{
+    for (size_t i = 0; i < sched->actions.count; i++) {
+        struct mu_sched_action *cancel = sched->actions.items[i];
+
+        if (cancel->is_for_start && stays_stopped(sched, cancel->resource)) {
+            mu_action_set(cancel, MU_FLAG_OPTIONAL);
+        }
+    }
+}
+
 /* Monitors with role=Stopped find copies that nobody started. */
 static void
 inactive_act(struct mu_sched *sched, struct mu_sched_resource *resource,
@@ -176,10 +188,11 @@ inactive_act(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
     if (resource->assigned != MU_STATE_NONE &&
         mu_action_find(resource, monitor->key, resource->assigned) &&
-        resource->next_role > MU_ROLE_STOPPED && !stays_stopped(sched, resource)) {
+        resource->next_role > MU_ROLE_STOPPED) {
         struct mu_sched_action *cancel = mu_recurring_cancel(
             sched, resource, monitor->key, resource->assigned);
 
+        cancel->is_for_start = true;
         mu_explain_set_cause(sched, cancel,
                          "the monitor is for the Stopped role, and the "
                          "resource will run on this node");

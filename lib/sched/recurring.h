@@ -25,6 +25,9 @@ bool mu_recurring_is_implied(const struct mu_sched_node *node, const struct mu_s
 void mu_recurring_act(struct mu_sched *sched,
                       struct mu_sched_resource *resource);
 
+/* Keeps the monitors of the Stopped role where the start cannot run. Call it after propagation. */
+void mu_recurring_prune(struct mu_sched *sched);
+
 /* Makes the action that ends the recurring operation of 'key'. */
 struct mu_sched_action *mu_recurring_cancel(struct mu_sched *sched,
                                             struct mu_sched_resource *resource,

@@ -196,6 +196,7 @@ struct mu_sched_action {
                                               cannot either ... */
     const char *blocked_by;                /* ... by this constraint. */
     bool is_blocked_together;              /* It is a colocation. */
+    bool is_for_start; /* It cancels a monitor of the Stopped role. */
     enum mu_action_kind kind;
     struct mu_edge *before; /* Newest first. */
     struct mu_edge *after;
