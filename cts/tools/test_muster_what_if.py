@@ -174,7 +174,7 @@ class WhatIfTest(OnFile):
         lines = self.good("why", "start", "web", "n2").splitlines()
         self.assertIn("start web on n2: ", lines[0])
         self.assertEqual(lines[-1].strip(),
-                         "because of fence n1: it left the cluster unexpectedly")
+                         "follows from: fence n1: it left the cluster unexpectedly")
         self.assertEqual(self.good("why", "web_start_0@n2").splitlines(),
                          lines)
 

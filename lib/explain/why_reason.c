@@ -280,7 +280,6 @@ failure_text(const struct mu_why *why, const struct mu_plan_reason *reason)
     static const char *const before[MU_REASON_PROMOTION + 1] = {
         [MU_REASON_UNUSABLE] = "its agent cannot run there: ",
         [MU_REASON_MISCONFIGURED] = "its configuration is invalid: ",
-        [MU_REASON_STOP_FAILED] = "it could not be stopped: ",
     };
     static const char *const after[MU_REASON_PROMOTION + 1] = {
         [MU_REASON_FAILED] = ", so it must move to another node",

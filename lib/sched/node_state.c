@@ -18,7 +18,7 @@ static const char *const CAUSES[] = {
     [MU_UNCLEAN_NO_DAEMON] = "its musterd is no longer running",
     [MU_UNCLEAN_REQUESTED] = "a user or program requested the fencing",
     [MU_UNCLEAN_NO_QUORUM] = "its partition does not have quorum",
-    [MU_UNCLEAN_UNREACHABLE] = "its connection cannot be restored",
+    [MU_UNCLEAN_UNREACHABLE] = "the cluster could not reconnect to it",
 };
 
 /* A guest is fenced by recovering its container. */

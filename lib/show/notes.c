@@ -1114,8 +1114,7 @@ compare_outlook(struct pass *pass)
     if (is_worse ||
         (now && before->nodes > 0 && now->tolerates != before->tolerates)) {
         mu_text_format(text, sizeof(text),
-                       "the cluster now %s (previously: %s)", now->text,
-                       before->text);
+                       "the cluster now %s", now->text);
         if (strcmp(now->text, before->text) == 0) {
             mu_text_format(text, sizeof(text),
                            "the cluster still %s; more %s would now cause an outage by failing",

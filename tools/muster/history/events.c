@@ -379,7 +379,7 @@ write_timeline(const struct mu_tool *tool, const json_t *one)
                      mu_timespec_localize(mu_field_text(one, "lost"), time));
     write_fence_cause(one);
     if (!resource && !mu_field_is_true(one, "was_online")) {
-        mu_output_line("    not included: the timeouts that passed before the loss was detected");
+        mu_output_line("    the times count from the detection of the loss; the node failed earlier");
     }
     mu_field_foreach(step, one, "steps")
     {

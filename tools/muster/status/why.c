@@ -910,7 +910,7 @@ answer_chain(struct answer *answer, uint32_t action)
         }
         mu_text_buffer_add(&answer->text, "%*s%s%s: %s\n",
                            depth == 0 ? 0 : 2, "",
-                           depth == 0 ? "" : "because of ",
+                           depth == 0 ? "" : "follows from: ",
                            label,
                            mu_why_first_line(&answer->tool->arena, &rest));
         write_steps(answer, rest);
