@@ -13,8 +13,8 @@ static const char DETAILS[] =
 static const char KEPT_META[] =
     "container is-managed maintenance remote-addr remote-node remote-port";
 
-/* All replicas must obey the same options, so a property set keeps its rule. A rule with a reference
- * is the exception, because it would have another meaning without the reference. */
+/* All replicas must obey the same options, so a property set keeps its rule. A rule with a
+ * reference is the exception, because it would have another meaning without the reference. */
 static bool
 is_rule_kept(const struct mu_doc_element *rule)
 {
