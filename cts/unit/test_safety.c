@@ -26,7 +26,6 @@ configure(const char *property, const char *value)
     const char *xml = mu_text_make(
         &arena,
         "<configuration><crm_config><cluster_property_set id='o'>"
-        "<nvpair id='w' name='have-watchdog' value='true'/>"
         "<nvpair id='f' name='%s' value='%s'/></cluster_property_set></crm_config>"
         "<nodes><node id='1' uname='a'/><node id='2' uname='b'/></nodes><resources>"
         "<primitive id='remote' class='ocf' provider='pacemaker' type='remote'/>"

@@ -142,7 +142,7 @@ enum {
     MU_FEATURE_LEAVING_HOST = 10,
     /* A guest that is given another container keeps the former one until it is down. */
     MU_FEATURE_FORMER_CONTAINER = 10,
-    /* A shutdown leaves no connection behind, but can leave what the scheduler does not stop. */
+    /* A shutdown leaves no connection behind, but can leave an unmanaged removed resource. */
     MU_FEATURE_LEFT_BEHIND = 10,
     /* The limits of a clone are read from the clone, as in the scheduler. */
     MU_FEATURE_CLONE_LIMITS = 10,

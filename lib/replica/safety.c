@@ -1113,24 +1113,6 @@ are_runs_awaited(const struct mu_state *state)
     return state->is_complete && !is_maintenance_mode(state);
 }
 
-/* While fencing is enabled and nothing can fence, the scheduler manages only stateless resources
- * and the connections to remote machines; see sched/place.c. */
-static bool
-is_managed_at_shutdown(const struct mu_state *state, const char *resource)
-{
-    const struct mu_config *config = state->config;
-    const struct mu_state_node *remote = mu_remotes_find_by_connection(state, resource);
-    const bool lacks_fencing = config && config->options.fencing_enabled &&
-                               config->devices_count == 0 && !config->options.have_watchdog &&
-                               !config->options.self_fencing &&
-                               config->options.fencing_watchdog_timeout_ms == 0;
-
-    return mu_safety_is_managed(state, resource) &&
-           (!lacks_fencing || mu_state_level(state) < MU_FEATURE_LEFT_BEHIND ||
-            is_stateless(state, mu_state_find_primitive(config, resource)) ||
-            (remote && remote->remote.kind == MU_REMOTE_KIND_REMOTE));
-}
-
 /* Returns a resource that a live migration may have brought to 'node', and that is managed or
  * not, as asked; or null. The node's own history does not show it. */
 static const char *
@@ -1142,7 +1124,7 @@ arrival_find(const struct mu_state *state, const struct mu_state_node *node, boo
         const struct mu_state_history *row = &history->rows[i];
 
         if (row->slot == MU_SLOT_LAST && is_arriving(state, node, row->op.resource, row) &&
-            is_managed_at_shutdown(state, row->op.resource) == is_for_managed) {
+            mu_safety_is_managed(state, row->op.resource) == is_for_managed) {
             return row->op.resource;
         }
     }
@@ -1174,7 +1156,7 @@ is_stopped_at_shutdown(const struct mu_state *state, const struct mu_state_node_
         !are_removed_resources_managed(state)) {
         return false;
     }
-    return is_managed_at_shutdown(state, resource) &&
+    return mu_safety_is_managed(state, resource) &&
            (mu_state_level(state) < MU_FEATURE_VOLUMES ||
             !MU_ANY(row, history->rows, history->count,
                     row->slot == MU_SLOT_LAST &&
