@@ -550,7 +550,7 @@ proposal_commit(struct mu_apply *apply)
     mu_inactive_set_expand_changed(state);
     mu_unproven_add_new(apply, &former);
     mu_removed_record_primitives(state, &instances);
-    mu_unproven_retry_changed(apply, &former);
+    mu_unproven_retry_changed(apply);
     mu_inactive_set_drop_removed(state);
     mu_state_forget_durations(state);
     mu_failure_record_revise(apply);

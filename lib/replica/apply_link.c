@@ -241,8 +241,12 @@ retry_time_ms(const struct mu_state *state, const struct mu_state_node *node)
 {
     uint32_t attempts = node->remote.attempts;
     int64_t interval_ms = mu_remotes_reconnect_ms(state, node);
+    /* A node with a block counts as down, but resets unless it is connected within its lease. */
+    const bool is_at_risk = node->state == MU_NODE_STATE_DOWN &&
+                            mu_unproven_has_block_on(state, node->id) &&
+                            state->time_ms - node->remote.failed_ms < node->remote.lease_wait_ms;
 
-    if (mu_unproven_reset_wait_ms(state, node) > 0 || node->state == MU_NODE_STATE_UNKNOWN ||
+    if (is_at_risk || node->state == MU_NODE_STATE_UNKNOWN ||
         (node->state == MU_NODE_STATE_LOST_GRACE && !mu_state_is_left_alone(node))) {
         return attempts > 1 ? state->time_ms + RETRY_SOON_MS : 0;
     }

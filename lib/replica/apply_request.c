@@ -411,26 +411,6 @@ cleanup_answer(const struct mu_state *state, const char *name, bool is_changed,
     return 0;
 }
 
-/* The reset of the node will stop a blocked resource, so a short wait makes the cleanup safe. */
-static int
-cleanup_check_lease(const struct mu_state *state, const struct mu_body_request *body,
-                    struct mu_errbuf *err)
-{
-    const struct mu_state_node *node = mu_state_find_node_by_name(state, body->node);
-    const int64_t wait_ms = node ? mu_unproven_reset_wait_ms(state, node) : 0;
-
-    if (wait_ms <= 0 || !MU_ANY(block, state->unproven.blocks, state->unproven.blocks_count,
-                                block->node_id == node->id &&
-                                    is_covered(state->config, block->resource, body->resource))) {
-        return 0;
-    }
-    mu_errbuf_set(err,
-                  "cannot clean up on node \"%s\": a blocked resource might run until the "
-                  "node's lease expires; try again in %lld s",
-                  node->name, (long long)(wait_ms + 999) / 1000);
-    return -EHOSTUNREACH;
-}
-
 static int
 cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
            struct mu_errbuf *err)
@@ -445,9 +425,6 @@ cleanup_do(struct mu_apply *apply, const struct mu_body_request *body,
         return 0;
     }
     r = nodes_find(apply, body->node, err);
-    if (r == 0) {
-        r = cleanup_check_lease(state, body, err);
-    }
     if (r < 0) {
         return r;
     }

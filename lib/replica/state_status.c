@@ -304,8 +304,7 @@ blocks_fill(const struct mu_state *state, uint32_t node_id, struct mu_arena *are
         const char *id = state->unproven.blocks[i].resource;
         uint32_t at;
 
-        if (state->unproven.blocks[i].node_id != node_id ||
-            mu_unproven_is_suspended(state, &state->unproven.blocks[i])) {
+        if (state->unproven.blocks[i].node_id != node_id) {
             continue;
         }
         at = MU_LOWER_BOUND(row, rows, count, strcmp(row->id, id) < 0);

@@ -117,12 +117,6 @@ can_be_blocked(const struct mu_config_resource *one)
            one->remote_node == MU_CONFIG_NONE;
 }
 
-static bool
-has_block(const struct mu_state_unproven *list, uint64_t key)
-{
-    return MU_ANY(block, list->blocks, list->blocks_count, block->key == key);
-}
-
 void
 mu_unproven_add_new(struct mu_apply *apply, const struct mu_removed *former)
 {
@@ -139,14 +133,12 @@ mu_unproven_add_new(struct mu_apply *apply, const struct mu_removed *former)
     known_mark(state, *former, is_known, is_used);
     known_mark(state, mu_removed_list_unstopped(apply->scratch, state, SIZE_MAX), is_known,
                is_used);
-    MU_KEEP_IF(one, list->agents, list->agents_count,
-               is_used[one - list->agents] || has_block(list, one->key));
+    MU_KEEP_IF(one, list->agents, list->agents_count, is_used[one - list->agents]);
     list->serial += list->agents_count < count;
     for (uint32_t i = 0; i < config->resources_count; i++) {
         const struct mu_config_resource *one = &config->resources[i];
 
-        if (!is_known[i] && can_be_blocked(one) &&
-            !has_block(list, key_make(one->id, agent_of(one)))) {
+        if (!is_known[i] && can_be_blocked(one)) {
             MU_ROWS_ROOM(state->arena, list->agents, list->agents_count, list->agents_capacity);
             list->agents[list->agents_count++] =
                 (struct mu_state_new_agent){.key = key_make(one->id, agent_of(one)),
@@ -154,13 +146,6 @@ mu_unproven_add_new(struct mu_apply *apply, const struct mu_removed *former)
         }
     }
     MU_SORT(list->agents, list->agents_count, agent_cmp);
-}
-
-bool
-mu_unproven_is_suspended(const struct mu_state *state, const struct mu_state_block *block)
-{
-    return mu_state_find_node(state, block->node_id) &&
-           mu_state_find_primitive(state->config, block->resource) == MU_CONFIG_NONE;
 }
 
 const struct mu_state_block *
@@ -174,8 +159,9 @@ mu_unproven_find_block(const struct mu_state *state, uint32_t node_id, const cha
 
 /* Without its block, the record of the failed stop would have the node fenced. */
 static void
-block_history_delete(struct mu_state *state, const struct mu_state_block *block)
+block_end(struct mu_state *state, const struct mu_state_block *block)
 {
+    struct mu_state_unproven *list = &state->unproven;
     const struct mu_state_history *last =
         mu_evidence_find_last_op(state, block->node_id, block->resource);
     const bool is_presumed = last && !mu_text_equal(last->op.name, "stop");
@@ -188,14 +174,6 @@ block_history_delete(struct mu_state *state, const struct mu_state_block *block)
     (void)mu_state_forget(state, &(struct mu_state_filter){.node_id = block->node_id,
                                                            .resource = block->resource,
                                                            .failures_only = is_presumed});
-}
-
-static void
-block_end(struct mu_state *state, const struct mu_state_block *block)
-{
-    struct mu_state_unproven *list = &state->unproven;
-
-    block_history_delete(state, block);
     list->blocks[block - list->blocks] = list->blocks[list->blocks_count - 1];
     list->blocks_count--;
     list->serial++;
@@ -216,15 +194,7 @@ bool
 mu_unproven_has_block_on(const struct mu_state *state, uint32_t node_id)
 {
     return MU_ANY(block, state->unproven.blocks, state->unproven.blocks_count,
-                  block->node_id == node_id && !mu_unproven_is_suspended(state, block));
-}
-
-int64_t
-mu_unproven_reset_wait_ms(const struct mu_state *state, const struct mu_state_node *node)
-{
-    return node->state == MU_NODE_STATE_DOWN && mu_unproven_has_block_on(state, node->id)
-               ? node->remote.failed_ms + node->remote.lease_wait_ms - state->time_ms
-               : 0;
+                  block->node_id == node_id);
 }
 
 bool
@@ -294,37 +264,20 @@ abandonment_trace(struct mu_apply *apply, uint32_t node_id, const char *resource
                    resource, about.node);
 }
 
-static void
-block_revise(struct mu_apply *apply, const struct mu_state_block *block,
-             const struct mu_removed *former)
-{
-    struct mu_state *state = apply->state;
-    const bool is_ignored = is_obsolete(state, block);
-    const bool was_configured = MU_ANY(one, former->items, former->count,
-                                       mu_text_is_instance(block->resource, one->resource));
-
-    if (is_ignored && was_configured) {
-        abandonment_trace(apply, block->node_id, block->resource);
-    }
-    if (mu_unproven_is_suspended(state, block)) {
-        if (was_configured) {
-            mu_apply_resource_cleanup(apply, mu_state_get_node(state, block->node_id),
-                                      block->resource);
-            block_history_delete(state, block);
-        }
-    } else if (is_ignored || has_other_params(apply, block) ||
-               (!was_configured && mu_state_is_reachable(state, block->node_id))) {
-        block_clean_up(apply, block);
-    }
-}
-
 void
-mu_unproven_retry_changed(struct mu_apply *apply, const struct mu_removed *former)
+mu_unproven_retry_changed(struct mu_apply *apply)
 {
     MU_KEEP_IF(one, apply->state->unproven.failed_stops, apply->state->unproven.failed_stops_count,
                !is_obsolete(apply->state, one));
     for (uint32_t i = apply->state->unproven.blocks_count; i-- > 0;) {
-        block_revise(apply, &apply->state->unproven.blocks[i], former);
+        const struct mu_state_block *block = &apply->state->unproven.blocks[i];
+
+        if (is_obsolete(apply->state, block)) {
+            abandonment_trace(apply, block->node_id, block->resource);
+            block_clean_up(apply, block);
+        } else if (has_other_params(apply, block)) {
+            block_clean_up(apply, block);
+        }
     }
 }
 
@@ -887,6 +840,12 @@ mu_unproven_check_proof(struct mu_apply *apply, const struct mu_state_history *e
     }
 }
 
+static bool
+has_block(const struct mu_state_unproven *list, uint64_t key)
+{
+    return MU_ANY(block, list->blocks, list->blocks_count, block->key == key);
+}
+
 void
 mu_unproven_on_tick(struct mu_state *state)
 {
@@ -907,11 +866,8 @@ mu_unproven_on_view(struct mu_state *state)
     const bool is_supported = mu_state_level(state) >= MU_FEATURE_UNPROVEN;
 
     for (uint32_t i = state->unproven.blocks_count; i-- > 0;) {
-        const struct mu_state_block *block = &state->unproven.blocks[i];
-
-        if (!is_supported ||
-            (is_obsolete(state, block) && !mu_unproven_is_suspended(state, block))) {
-            block_end(state, block);
+        if (!is_supported || is_obsolete(state, &state->unproven.blocks[i])) {
+            block_end(state, &state->unproven.blocks[i]);
         }
     }
     if (!is_supported) {

@@ -11,8 +11,8 @@
  * something there. For other operations, the scheduler ignores on-fail=fence.
  *
  * Invariants: only what is known to be new, to outlast a fencing, or to have lost its parameters is
- * listed, so whatever loses the list restores the fencing. Each block belongs to an unproven
- * primitive, which is configured unless the block is suspended. */
+ * listed, so whatever loses the list restores the fencing. Each block belongs to a configured,
+ * unproven primitive. */
 
 #include "replica/apply.h"
 #include "replica/removed.h"
@@ -24,9 +24,8 @@ void mu_unproven_add_new(struct mu_apply *apply, const struct mu_removed *former
 /* Lists a removed primitive whose parameters are lost. Its stop would fail after each fencing. */
 void mu_unproven_add_removed(struct mu_state *state, const struct mu_state_removed *removed);
 
-/* Ends the blocks of resources that have got another agent. Where a probe can follow, it also ends
- * those of resources that have got other parameters or were added again. */
-void mu_unproven_retry_changed(struct mu_apply *apply, const struct mu_removed *former);
+/* Ends the blocks of resources that were removed, or have got other parameters or another agent. */
+void mu_unproven_retry_changed(struct mu_apply *apply);
 
 /* Call it before the result 'entry' is recorded. It turns the failed stop of an unproven agent
  * that is no longer configured into a success, because no user could repair that agent. */
@@ -49,15 +48,7 @@ void mu_unproven_on_view(struct mu_state *state);
 const struct mu_state_block *mu_unproven_find_block(const struct mu_state *state, uint32_t node_id,
                                                     const char *resource);
 
-/* Returns whether the resource of 'block' was deleted. The block then has no effect, unless the
- * resource is added again while its node cannot be probed. */
-bool mu_unproven_is_suspended(const struct mu_state *state, const struct mu_state_block *block);
-
 bool mu_unproven_has_block_on(const struct mu_state *state, uint32_t node_id);
-
-/* A lost remote node with a block counts as down, but resets unless it is connected within its
- * lease. Returns the time until then, which is positive only for such a node. */
-int64_t mu_unproven_reset_wait_ms(const struct mu_state *state, const struct mu_state_node *node);
 
 /* Ends the blocks on a node of all that belongs to the configured 'resource' (empty: all), and
  * deletes their history there. */
