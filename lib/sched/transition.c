@@ -343,13 +343,14 @@ promote_on(struct mu_sched *sched, struct mu_sched_resource *resource,
     }
 }
 
-/* The instances of a removed clone count as one resource, which has only one role. */
+/* A resource has only one role, also if it is a removed clone or is active on several nodes. */
 static bool
 is_demoted_already(const struct mu_sched *sched, const struct mu_sched_resource *resource,
                    uint32_t node)
 {
     const struct mu_status_resource *known =
-        resource->config == MU_STATE_NONE && !(sched->flags & MU_SCHED_BARE)
+        (resource->config == MU_STATE_NONE || resource->running_on.count > 1) &&
+                !(sched->flags & MU_SCHED_BARE)
             ? mu_history_find(sched->nodes[node].status, resource->name)
             : NULL;
     const struct mu_status_op *last =
