@@ -265,6 +265,12 @@ kept_reserve(struct mu_sched *sched, struct mu_sched_resource *clone)
             clone->counts[node]++;
             count++;
         }
+        /* An unfinished migration has left it on a second node. */
+        for (size_t k = 0; node != MU_STATE_NONE && k < instance->running_on.count; k++) {
+            const uint32_t other = instance->running_on.items[k];
+
+            clone->counts[other] += !clone->is_unique && other != node;
+        }
     }
     return count;
 }
