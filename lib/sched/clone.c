@@ -265,12 +265,6 @@ kept_reserve(struct mu_sched *sched, struct mu_sched_resource *clone)
             clone->counts[node]++;
             count++;
         }
-        /* An unfinished migration has left it on a second node. */
-        for (size_t k = 0; node != MU_STATE_NONE && k < instance->running_on.count; k++) {
-            const uint32_t other = instance->running_on.items[k];
-
-            clone->counts[other] += !clone->is_unique && other != node;
-        }
     }
     return count;
 }
@@ -413,6 +407,34 @@ doings_look(const struct mu_sched_resource *instance, struct doings *doings)
         doings->is_restarting || (is_starting && is_stopping);
 }
 
+/* An unfinished migration leaves an anonymous instance on two nodes. The clone's own ordering does
+ * not keep another instance from starting over it, if any stop in the clone is blocked. */
+static void
+half_moved_order(struct mu_sched *sched, const struct mu_sched_resource *instance)
+{
+    for (uint32_t i = 0; i < instance->children_count; i++) {
+        half_moved_order(sched, instance->children[i]);
+    }
+    if (instance->children_count > 0 || instance->is_unique || instance->running_on.count < 2) {
+        return;
+    }
+    for (size_t i = 0; i < sched->resources.count; i++) {
+        const struct mu_sched_resource *other = sched->resources.items[i];
+        struct mu_sched_action *stop;
+        struct mu_sched_action *start;
+
+        if (other == instance || other->config != instance->config ||
+            !mu_state_runs_on(instance, other->assigned)) {
+            continue;
+        }
+        stop = mu_action_find(instance, mu_key(MU_VERB_STOP), other->assigned);
+        start = mu_action_find(other, mu_key(MU_VERB_START), other->assigned);
+        if (stop && start && !mu_action_has(start, MU_FLAG_OPTIONAL)) {
+            (void)mu_order_edge(sched, stop, start, MU_ORDER_UNRUNNABLE_BLOCKS);
+        }
+    }
+}
+
 void
 mu_clone_act(struct mu_sched *sched, struct mu_sched_resource *clone)
 {
@@ -424,6 +446,7 @@ mu_clone_act(struct mu_sched *sched, struct mu_sched_resource *clone)
         mu_transition_act(sched, clone->children[i]);
         doings_look(clone->children[i], &doings);
     }
+    half_moved_order(sched, clone);
     (void)mu_action_get_pseudo(sched, clone, mu_key(MU_VERB_START),
                                doings.is_starting);
     running = mu_action_get_pseudo(sched, clone, mu_key(MU_VERB_RUNNING),
