@@ -426,6 +426,10 @@ mu_removed_is_unconfigured(const struct mu_state *state, const char *id)
         return true;
     }
     count = instances_count(state, config, primitive);
+    /* An anonymous clone adopts numbered instances, as in Pacemaker. */
+    if (count < 0 && strchr(id, ':') && mu_lookup_clone(config, primitive) != MU_CONFIG_NONE) {
+        return false;
+    }
     is_instance = mu_text_equal(config->resources[primitive].id, id)
                       ? count < 0
                       : mu_value_score(strrchr(id, ':') + 1, 0) < count;
@@ -737,12 +741,15 @@ mu_removed_list_unstopped(struct mu_arena *arena, const struct mu_state *state, 
         mu_arena_new(arena, struct mu_state_removed, (size_t)state->removed_count + 1), 0};
     size_t size = 0;
 
-    for (uint32_t i = 0; i < state->removed_count && size <= size_max; i++) {
-        const struct mu_state_removed *one = &state->removed[i];
+    /* Numbered instances go last: mu_removed_check_size_limit() does not count them. */
+    for (int pass = 0; pass < 2; pass++) {
+        for (uint32_t i = 0; i < state->removed_count && size <= size_max; i++) {
+            const struct mu_state_removed *one = &state->removed[i];
 
-        if (is_unstopped(state, one)) {
-            size += row_size(one);
-            list.items[list.count++] = *one;
+            if ((strchr(one->resource, ':') != NULL) == (pass == 1) && is_unstopped(state, one)) {
+                size += row_size(one);
+                list.items[list.count++] = *one;
+            }
         }
     }
     return list;

@@ -677,6 +677,13 @@ node_objects(const struct mu_state *state, const struct mu_state_node *node,
         return disconnected_objects(state, node, subject, err);
     }
     hold = subject_hold(state, node, subject);
+    /* As in the plan, the record of a numbered instance is the probe of an anonymous clone. */
+    if (hold == MU_HOLD_UNKNOWN && may_run_on_many(config, subject) &&
+        mu_state_level(state) >= MU_FEATURE_NUMBERED_HISTORY &&
+        !mu_evidence_find_last_op(state, node->id, subject->resource) &&
+        is_looked_for(state, node, subject->resource)) {
+        hold = MU_HOLD_NO;
+    }
     if (node->state == MU_NODE_STATE_UNKNOWN) {
         if (needs_fencing && config && config->options.startup_fencing) {
             mu_errbuf_set(err, "the state of node \"%s\" is unknown",
@@ -800,7 +807,8 @@ start_is_safe(const struct mu_state *state,
     return !MU_ANY(node, state->nodes, state->nodes_count,
                    node_objects(state, node, &subject, node->id != action->node_id, err)) &&
            !is_clone_full(state, action, &subject, err) &&
-           !runs_under_former_name(state, action->op.resource, err);
+           !(state->config && state->config->options.stop_removed_resources &&
+             runs_under_former_name(state, action->op.resource, err));
 }
 
 bool

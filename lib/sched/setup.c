@@ -1077,24 +1077,6 @@ anonymous_find(struct mu_sched *sched, uint32_t node,
     return found;
 }
 
-/* An instance that was started while 'clone' was globally unique cannot become an anonymous one,
- * because its agent knows it by its number. The index has that ID for an instance of the clone. */
-static struct mu_sched_resource *
-former_instance_get(struct mu_sched *sched, const struct mu_sched_resource *clone,
-                    const struct mu_status_resource *known)
-{
-    struct mu_sched_resource *resource;
-
-    for (size_t i = 0; i < sched->top.count; i++) {
-        if (strcmp(sched->top.items[i]->id, known->id) == 0) {
-            return sched->top.items[i];
-        }
-    }
-    resource = mu_setup_removed(sched, known);
-    resource->is_managed &= clone->is_managed;
-    return resource;
-}
-
 struct mu_sched_resource *
 mu_setup_find_known(struct mu_sched *sched, uint32_t node,
                     const struct mu_status_resource *known, uint32_t at)
@@ -1133,9 +1115,6 @@ mu_setup_find_known(struct mu_sched *sched, uint32_t node,
     }
     if (clone->bundle) {
         return NULL; /* It is not in a replica there. */
-    }
-    if (known->is_numbered && !(sched->flags & MU_SCHED_BARE)) {
-        return former_instance_get(sched, clone, known);
     }
     resource = anonymous_find(sched, node, clone, config);
     if (resource) {
