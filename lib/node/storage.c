@@ -396,40 +396,6 @@ lost_jobs_describe(struct mu_core *core, struct mu_span *ret_text)
     return count;
 }
 
-/* Returns whether another node of this disk's last view has joined before this node. All nodes of a
- * half store each change, so that node has either passed the changes on or reported them. */
-static bool
-has_earlier_peer(const struct mu_core *core)
-{
-    const struct mu_state *state = &core->state;
-    const struct mu_state_node *self = mu_state_find_node(state, core->node_id);
-
-    for (uint32_t i = 0; self && i < core->storage.promised_count; i++) {
-        const struct mu_state_node *peer = mu_state_find_node(state, core->storage.promised_ids[i]);
-
-        if (peer && mu_state_find_member(state, peer->id) &&
-            peer->joined_view < self->joined_view) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Returns whether the log has probably dropped the newest revision of 'record', so that its absence
- * is no conflict. */
-static bool
-is_revision_expired(const struct mu_core *core, const struct record *record)
-{
-    const struct mu_state *state = &core->state;
-    const struct mu_revisions *log = &state->revisions;
-
-    if (record->revisions.items[record->revisions.count - 1].author.writer == MU_WRITER_AGENT) {
-        return record->index + MU_REVISION_AGENTS_MAX <= state->config_index;
-    }
-    return log->count > 0 && record->index < log->items[0].index &&
-           mu_state_epoch_generation(state->epoch) == 0 && has_earlier_peer(core);
-}
-
 /* A half can have stored jobs without changing the configuration. A batch that is still proposed
  * is not lost. */
 static bool
@@ -461,8 +427,11 @@ mu_storage_compare(struct mu_core *core)
         !mu_body_decode(&core->scratch, core->storage.record.bytes, record_visit, &record)) {
         return;
     }
+    /* The log drops old revisions of agents, so their absence is no conflict. */
     core->storage.record.is_superseded =
-        (record.revisions.count > 0 && (own != theirs || !is_revision_expired(core, &record)) &&
+        (record.revisions.count > 0 &&
+         (own != theirs || record.index + MU_REVISION_AGENTS_MAX > core->state.config_index ||
+          record.revisions.items[record.revisions.count - 1].author.writer != MU_WRITER_AGENT) &&
          mu_conflict_check_config(core, record.xml, &record.revisions)) ||
         own != theirs;
     if (core->storage.record.is_superseded || have_jobs_forked(core, &record.jobs)) {
