@@ -88,6 +88,31 @@ fork_revision_find(const struct mu_revisions *stored, const struct mu_revisions 
     return 1;
 }
 
+/* Returns the newest revision up to 'index' that is not an agent's, or null. */
+static const struct mu_revision *
+base_revision_find(const struct mu_revisions *log, uint64_t index)
+{
+    for (uint32_t i = log->count; i-- > 0;) {
+        if (log->items[i].index <= index && log->items[i].author.writer != MU_WRITER_AGENT) {
+            return &log->items[i];
+        }
+    }
+    return NULL;
+}
+
+bool
+mu_conflict_is_revision_dropped(const struct mu_core *core, const struct mu_revisions *log)
+{
+    const struct mu_revisions *current = &core->state.revisions;
+    const uint64_t index = log->items[log->count - 1].index;
+    const struct mu_revision *own = base_revision_find(log, index);
+    const struct mu_revision *other = base_revision_find(current, index);
+
+    return index < core->state.config_index &&
+           !MU_ANY(revision, current->items, current->count, revision->index == index) &&
+           (own && other ? is_same_revision(own, other) : own == other);
+}
+
 bool
 mu_conflict_check_config(struct mu_core *core, struct mu_span xml, const struct mu_revisions *log)
 {

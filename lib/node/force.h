@@ -83,6 +83,10 @@ void mu_conflict_reset(struct mu_core *core);
  * state, and keeps it if so. */
 bool mu_conflict_check_config(struct mu_core *core, struct mu_span xml,
                               const struct mu_revisions *log);
+
+/* Returns whether the newest revision of 'log' falls among the agents' revisions that the cluster
+ * has dropped, and follows the same change in both logs. Its absence is then no conflict. */
+bool mu_conflict_is_revision_dropped(const struct mu_core *core, const struct mu_revisions *log);
 /* Proposes the revision that keeps it. Called after every event. */
 void mu_conflict_propose_revision(struct mu_core *core);
 /* Its copy, or that of the lost jobs, is on disk. */

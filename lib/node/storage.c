@@ -427,11 +427,9 @@ mu_storage_compare(struct mu_core *core)
         !mu_body_decode(&core->scratch, core->storage.record.bytes, record_visit, &record)) {
         return;
     }
-    /* The log drops old revisions of agents, so their absence is no conflict. */
     core->storage.record.is_superseded =
         (record.revisions.count > 0 &&
-         (own != theirs || record.index + MU_REVISION_AGENTS_MAX > core->state.config_index ||
-          record.revisions.items[record.revisions.count - 1].author.writer != MU_WRITER_AGENT) &&
+         (own != theirs || !mu_conflict_is_revision_dropped(core, &record.revisions)) &&
          mu_conflict_check_config(core, record.xml, &record.revisions)) ||
         own != theirs;
     if (core->storage.record.is_superseded || have_jobs_forked(core, &record.jobs)) {
