@@ -744,6 +744,29 @@ pull_apply(struct mu_sched *sched, const struct mu_pull *pull)
     }
 }
 
+/* An asymmetrical ordering spares a member or an instance only while its action is optional.
+ * The edge ends at the group or clone, so that is updated again when the action is required. */
+static void
+queue_add_blocked_parents(struct mu_sched *sched, const struct mu_sched_action *action,
+                          uint32_t old_flags)
+{
+    if (!action->resource || !(old_flags & ~action->flags & MU_FLAG_OPTIONAL)) {
+        return;
+    }
+    for (const struct mu_sched_resource *parent = action->resource->parent; parent;
+         parent = parent->parent) {
+        struct mu_sched_action *whole = mu_action_find(parent, action->key, MU_STATE_NONE);
+
+        for (const struct mu_edge *edge = whole ? whole->before : NULL; edge;
+             edge = edge->next_before) {
+            if ((edge->flags & MU_ORDER_ASYMMETRICAL) &&
+                !mu_action_has(edge->first, MU_FLAG_RUNNABLE)) {
+                queue_add(sched, whole);
+            }
+        }
+    }
+}
+
 static uint32_t
 pull_primitive(struct mu_sched *sched, const struct mu_pull *pull)
 {
@@ -767,6 +790,8 @@ pull_primitive(struct mu_sched *sched, const struct mu_pull *pull)
         queue_add(sched, first);
         queue_add_after(sched, first);
     }
+    queue_add_blocked_parents(sched, first, first_flags);
+    queue_add_blocked_parents(sched, then, then_flags);
     return changed;
 }
 
