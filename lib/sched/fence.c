@@ -627,6 +627,10 @@ mu_fence_unfence_again(struct mu_sched *sched,
     if (!sched->has_unfencing || !device->is_fence_device) {
         return;
     }
+    /* An unmanaged device keeps its outdated history, so every plan would unfence again. */
+    if (!device->is_managed && !(sched->flags & MU_SCHED_BARE)) {
+        return;
+    }
     if (is_usable(&sched->nodes[node])) {
         unfence_require(sched, node, why);
         return;

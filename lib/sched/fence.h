@@ -34,7 +34,7 @@ void mu_fence_unfence_order(struct mu_sched *sched,
 
 /* The fence device 'device' was changed, as 'why' says: 'node' must be unfenced
  * anew, or every node where the device may be used, if 'node' cannot be. Does
- * nothing for other resources. */
+ * nothing for other resources or, except in a bare plan, for an unmanaged device. */
 void mu_fence_unfence_again(struct mu_sched *sched,
                             const struct mu_sched_resource *device,
                             uint32_t node, const char *why);
