@@ -690,7 +690,7 @@ removed_remotes_merge(struct reader *reader, const struct mu_config *config)
             const struct mu_status_resource *known = &reader->nodes.items[i].resources[k];
 
             if (known->ops_count > 0 && mu_config_is_connection(known->provider, known->type) &&
-                mu_config_find_resource(config, known->id) == MU_CONFIG_NONE &&
+                mu_config_find_primitive(config, known->id) == MU_CONFIG_NONE &&
                 !mu_config_find_node(config, known->id) &&
                 mu_index_add(&connections, known->id, (uint32_t)names.count)) {
                 *mu_vec_add(&reader->scratch, &names) = known->id;

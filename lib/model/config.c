@@ -18,6 +18,16 @@ mu_config_find_resource(const struct mu_config *config, const char *id)
     return mu_index_find(&config->resources_index, id);
 }
 
+uint32_t
+mu_config_find_primitive(const struct mu_config *config, const char *id)
+{
+    const uint32_t index = mu_config_find_resource(config, id);
+
+    return index != MU_CONFIG_NONE && config->resources[index].kind == MU_RESOURCE_PRIMITIVE
+               ? index
+               : MU_CONFIG_NONE;
+}
+
 bool
 mu_config_is_descendant(const struct mu_config *config, uint32_t index, uint32_t outer)
 {

@@ -484,6 +484,10 @@ MU_NODISCARD int mu_config_read_old(struct mu_arena *arena, const struct mu_doc 
 uint32_t mu_config_find_resource(const struct mu_config *config,
                                  const char *id);
 
+/* The same for a primitive. Use it for an ID from the history or from another revision, because
+ * a group, clone or bundle can take the ID of a removed primitive. */
+uint32_t mu_config_find_primitive(const struct mu_config *config, const char *id);
+
 /* Returns the index of the outermost resource that 'index' is in, or 'index'. */
 uint32_t mu_config_outermost(const struct mu_config *config, uint32_t index);
 

@@ -115,7 +115,7 @@ mu_inactive_adapt(struct mu_arena *arena, const struct mu_status *status,
 
         if (is_applicable(config, &one->history)) {
             *mu_vec_add(arena, &kept) = *one;
-        } else if (mu_config_find_resource(config, one->history.id) != MU_CONFIG_NONE) {
+        } else if (mu_config_find_primitive(config, one->history.id) != MU_CONFIG_NONE) {
             *mu_vec_add(arena, &expanded) = *one;
         }
     }

@@ -619,7 +619,7 @@ mu_drill_step(struct mu_arena *arena, const struct mu_drill_step_input *input,
         work.nodes[i] =
             mu_drill_step_list_service_nodes(arena, snapshot, work.plan, service, false);
         work.has_removal |=
-            mu_config_find_resource(snapshot->config, service->id) == MU_CONFIG_NONE;
+            mu_config_find_primitive(snapshot->config, service->id) == MU_CONFIG_NONE;
         /* A service can be down because it waits for a promotion, which has the longer grace. */
         if ((work.nodes[i].count == 0 ||
              (drill->progress.stage != MU_DRILL_AWAY && awaits_replication(&work, service))) &&

@@ -578,7 +578,7 @@ service_check(const struct planning *planning, const struct mu_update_service *s
     const struct mu_plan *plan = planning->now.plan;
     bool is_promoted = service->is_promoted;
     const char *id = service->id;
-    uint32_t primitive = mu_config_find_resource(planning->now.snapshot->config, id);
+    uint32_t primitive = mu_config_find_primitive(planning->now.snapshot->config, id);
     bool is_done = is_service_up(plan->before, plan->before_count, primitive, is_promoted);
 
     for (uint32_t i = 0; i < plan->actions_count; i++) {

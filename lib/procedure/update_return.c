@@ -51,7 +51,7 @@ failure_describe(const struct mu_update_replicas *now, uint32_t index,
     const struct mu_config *config = now->snapshot->config;
     const struct mu_status_node *node = &now->snapshot->status->nodes[index];
     const char *name = failed_op_find(now->arena, node, row->id, since_ms);
-    const uint32_t primitive = name ? mu_config_find_resource(config, row->id) : MU_CONFIG_NONE;
+    const uint32_t primitive = name ? mu_config_find_primitive(config, row->id) : MU_CONFIG_NONE;
     const char *reason = "";
 
     if (!name || is_failure_ignored(now->plan, index, row->id)) {
@@ -133,7 +133,7 @@ unexpected_active_describe(const struct mu_update_replicas *now, uint32_t index,
 {
     const struct mu_config *config = now->snapshot->config;
     const uint32_t primitive =
-        was_found_active(row) ? mu_config_find_resource(config, row->id) : MU_CONFIG_NONE;
+        was_found_active(row) ? mu_config_find_primitive(config, row->id) : MU_CONFIG_NONE;
 
     if (primitive == MU_CONFIG_NONE ||
         !(mu_update_failback_is_movable(config, primitive) ||

@@ -854,5 +854,5 @@ bool
 mu_apply_belongs_to(const struct mu_config *config, const char *history_id,
                     uint32_t resource)
 {
-    return mu_config_is_descendant(config, mu_state_find_primitive(config, history_id), resource);
+    return mu_config_is_descendant(config, mu_state_find_resource(config, history_id), resource);
 }

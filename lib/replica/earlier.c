@@ -119,7 +119,7 @@ mu_earlier_find_last(struct mu_arena *arena, const struct mu_state *state,
         config = mu_earlier_parse(arena, state, xml);
         for (size_t k = 0; config && k < count; k++) {
             if (!lookups[k].config &&
-                mu_config_find_resource(config, lookups[k].id) != MU_CONFIG_NONE) {
+                mu_config_find_primitive(config, lookups[k].id) != MU_CONFIG_NONE) {
                 lookups[k].config = config;
                 lookups[k].was_applied = strcmp(revision->author.program, MU_REVISION_KEPT) != 0;
             }

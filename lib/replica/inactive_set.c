@@ -112,7 +112,7 @@ set_expand(struct mu_state *state, const struct mu_state_inactive *set)
 static bool
 is_configured(const struct mu_state *state, const struct mu_state_inactive *set)
 {
-    return mu_config_find_resource(state->config, set->row.op.resource) != MU_CONFIG_NONE;
+    return mu_config_find_primitive(state->config, set->row.op.resource) != MU_CONFIG_NONE;
 }
 
 void

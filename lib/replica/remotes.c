@@ -106,7 +106,7 @@ mu_remotes_is_orphaned(const struct mu_state *state, const struct mu_state_node 
     const char *container;
 
     if (!node->is_remote || node->remote.kind == MU_REMOTE_KIND_BUNDLE || !state->config ||
-        mu_config_find_resource(state->config, node->name) != MU_CONFIG_NONE ||
+        mu_config_find_primitive(state->config, node->name) != MU_CONFIG_NONE ||
         mu_state_level(state) < MU_FEATURE_RECONNECT) {
         return false;
     }
@@ -118,7 +118,7 @@ const struct mu_state_node *
 mu_remotes_find_by_connection(const struct mu_state *state, const char *resource)
 {
     const struct mu_config *config = state->config;
-    uint32_t index = config && state->remotes_count > 0 ? mu_config_find_resource(config, resource)
+    uint32_t index = config && state->remotes_count > 0 ? mu_config_find_primitive(config, resource)
                                                         : MU_CONFIG_NONE;
     const struct mu_state_node *node;
 
@@ -217,7 +217,7 @@ static bool
 is_stopped_by_quorum_policy(const struct mu_state *state, const struct mu_state_node *guest)
 {
     const struct mu_config *config = state->config;
-    uint32_t container = mu_state_find_primitive(config, mu_remotes_find_container(state, guest));
+    uint32_t container = mu_state_find_container(config, mu_remotes_find_container(state, guest));
     const char *needs;
 
     if (state->is_quorate || container == MU_CONFIG_NONE ||

@@ -615,7 +615,7 @@ configured_resources_drop(struct mu_arena *arena, const struct mu_state *state, 
     }
     *budget -= xml.size;
     MU_KEEP_IF(item, list->items, list->count,
-               mu_config_find_resource(config, item->resource) == MU_CONFIG_NONE);
+               mu_config_find_primitive(config, item->resource) == MU_CONFIG_NONE);
     return true;
 }
 
@@ -713,7 +713,7 @@ mu_removed_check_size_limit(const struct mu_state *state, const struct mu_config
                                              .type = resource->type};
 
         if (resource->kind != MU_RESOURCE_PRIMITIVE || resource->agent_class == MU_AGENT_FENCE ||
-            mu_config_find_resource(config, resource->id) != MU_CONFIG_NONE) {
+            mu_config_find_primitive(config, resource->id) != MU_CONFIG_NONE) {
             continue;
         }
         if (!mu_removed_is_connection(state, &row)) {

@@ -1009,7 +1009,7 @@ mu_state_epoch_of_few(uint64_t epoch)
 }
 
 uint32_t
-mu_state_find_primitive(const struct mu_config *config, const char *resource)
+mu_state_find_resource(const struct mu_config *config, const char *resource)
 {
     uint32_t found;
     const char *colon;
@@ -1031,6 +1031,27 @@ mu_state_find_primitive(const struct mu_config *config, const char *resource)
     memcpy(id, resource, length);
     id[length] = '\0';
     return mu_config_find_resource(config, id);
+}
+
+uint32_t
+mu_state_find_primitive(const struct mu_config *config, const char *resource)
+{
+    const uint32_t index = mu_state_find_resource(config, resource);
+
+    return index != MU_CONFIG_NONE && config->resources[index].kind == MU_RESOURCE_PRIMITIVE
+               ? index
+               : MU_CONFIG_NONE;
+}
+
+uint32_t
+mu_state_find_container(const struct mu_config *config, const char *resource)
+{
+    const uint32_t index = mu_state_find_resource(config, resource);
+
+    return index != MU_CONFIG_NONE && (config->resources[index].kind == MU_RESOURCE_PRIMITIVE ||
+                                       config->resources[index].guest_node != MU_CONFIG_NONE)
+               ? index
+               : MU_CONFIG_NONE;
 }
 
 uint32_t

@@ -90,13 +90,12 @@ known_mark(const struct mu_state *state, struct mu_removed known, bool *is_known
         const struct mu_state_new_agent *listed = agent_find(state, id, agent);
         const uint32_t index = mu_state_level(state) >= MU_FEATURE_NUMBERED_HISTORY
                                    ? mu_state_find_primitive(state->config, id)
-                                   : mu_config_find_resource(state->config, id);
+                                   : mu_config_find_primitive(state->config, id);
 
         if (listed) {
             is_used[listed - state->unproven.agents] = true;
         }
-        if (index != MU_CONFIG_NONE &&
-            state->config->resources[index].kind == MU_RESOURCE_PRIMITIVE) {
+        if (index != MU_CONFIG_NONE) {
             is_known[index] |= !mu_evidence_is_other_agent(state->config, id, &agent);
         }
     }

@@ -140,7 +140,7 @@ list_outdated(const struct mu_review_outcome *outcome)
         if (is_postgresql(resource)) {
             add_dropped_hosts(outcome, resource->id, &list);
         }
-        if (mu_config_find_resource(outcome->before->config, resource->id) == MU_CONFIG_NONE &&
+        if (mu_config_find_primitive(outcome->before->config, resource->id) == MU_CONFIG_NONE &&
             mu_safety_is_managed(outcome->state, resource->id)) {
             mu_vec_add(arena, &added)->id = resource->id;
         }

@@ -34,10 +34,8 @@ is_named(const struct mu_review *review, const char *id)
 static bool
 is_removed(const struct mu_review *review, const struct mu_config_resource *resource)
 {
-    const uint32_t index = mu_config_find_resource(review->config, resource->id);
-
     return resource->kind == MU_RESOURCE_PRIMITIVE &&
-           (index == MU_CONFIG_NONE || review->config->resources[index].kind != resource->kind);
+           mu_config_find_primitive(review->config, resource->id) == MU_CONFIG_NONE;
 }
 
 static bool
@@ -294,7 +292,7 @@ mu_rule_check_removes_volume(struct mu_review *review)
         const char *id = review->former->resources[i].id;
 
         if (agent_param_get(review, review->former, i, "volume", "device") &&
-            mu_config_find_resource(review->config, id) == MU_CONFIG_NONE) {
+            mu_config_find_primitive(review->config, id) == MU_CONFIG_NONE) {
             const char *message = mu_text_make(
                 review->arena,
                 "volume \"%s\" would be removed, so its service can no longer run: the data stays on the unmounted disk",
@@ -309,7 +307,7 @@ mu_rule_check_removes_volume(struct mu_review *review)
 static bool
 is_probe_forbidden(const struct mu_snapshot *snapshot, const char *id, const char *node)
 {
-    const uint32_t primitive = mu_config_find_resource(snapshot->config, id);
+    const uint32_t primitive = mu_config_find_primitive(snapshot->config, id);
     const uint32_t index = mu_status_find_node(snapshot->status, node);
 
     return primitive != MU_CONFIG_NONE && index != MU_CONFIG_NONE &&

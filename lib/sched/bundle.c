@@ -230,7 +230,7 @@ mu_bundle_removal_cause(struct mu_sched *sched, const struct mu_sched_resource *
 {
     const char *id =
         mu_text_make(sched->arena, "%.*s", (int)strcspn(removed->name, ":"), removed->name);
-    uint32_t index = mu_config_find_resource(sched->config, id);
+    uint32_t index = mu_config_find_primitive(sched->config, id);
     uint32_t bundle = index == MU_CONFIG_NONE ? index : mu_config_bundle_of(sched->config, index);
 
     return bundle == MU_CONFIG_NONE

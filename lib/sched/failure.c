@@ -116,7 +116,7 @@ mu_failure_read_failcounts(struct mu_sched *sched)
 static void
 primitive_block(struct mu_sched *sched, uint32_t node, const struct mu_status_resource *known)
 {
-    const uint32_t config = mu_config_find_resource(
+    const uint32_t config = mu_config_find_primitive(
         sched->config, mu_arena_strndup(sched->arena, known->id, strcspn(known->id, ":")));
     const struct mu_plan_reason reason = {
         .kind = MU_REASON_UNPROVEN,

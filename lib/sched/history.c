@@ -1307,7 +1307,7 @@ target_role_apply(struct mu_sched_resource *resource)
 static bool
 is_left_alone(const struct mu_sched *sched, const struct mu_status_resource *known)
 {
-    uint32_t config = mu_config_find_resource(sched->config, known->id);
+    uint32_t config = mu_config_find_primitive(sched->config, known->id);
 
     return config != MU_CONFIG_NONE && !sched->by_config[config];
 }

@@ -163,7 +163,7 @@ hearer_find(const struct mu_sched *sched, const struct mu_status_notice *notice,
         }
     }
     *ret_is_there = false;
-    config = mu_config_find_resource(sched->config, notice->resource);
+    config = mu_config_find_primitive(sched->config, notice->resource);
     return config == MU_CONFIG_NONE ? NULL : sched->by_config[config];
 }
 

@@ -51,7 +51,7 @@ replaced_container_find(const struct mu_sched *sched, uint32_t node)
         node != MU_STATE_NONE && sched->nodes[node].is_live
             ? mu_lookup_transient(sched->nodes[node].status, MU_STATUS_FORMER_CONTAINER)
             : NULL;
-    uint32_t index = mark ? mu_config_find_resource(sched->config, mark->value) : MU_CONFIG_NONE;
+    uint32_t index = mark ? mu_config_find_primitive(sched->config, mark->value) : MU_CONFIG_NONE;
 
     return index != MU_CONFIG_NONE ? sched->by_config[index] : NULL;
 }

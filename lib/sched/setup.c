@@ -650,7 +650,10 @@ resource_make(struct mu_sched *sched, uint32_t config_index,
     resource_set_names(sched, resource, number);
     resource_set_flags(sched, resource);
     scores_init(sched, resource);
-    (void)mu_index_add(&sched->by_id, resource->id, resource->index);
+    /* A group must not hide a removed primitive with its ID, as it does in Pacemaker. */
+    if (resource->kind == MU_RESOURCE_PRIMITIVE || (sched->flags & MU_SCHED_BARE)) {
+        (void)mu_index_add(&sched->by_id, resource->id, resource->index);
+    }
     if (!sched->by_config[config_index]) {
         struct mu_sched_resource *clone = mu_state_clone_of(resource);
 
@@ -838,7 +841,7 @@ was_stateless(const struct mu_sched *sched, const char *id)
 
     for (uint32_t i = 0; i < sched->snapshot->earlier_count; i++) {
         const struct mu_config *config = sched->snapshot->earlier[i].config;
-        uint32_t index = mu_config_find_resource(config, name);
+        uint32_t index = mu_config_find_primitive(config, name);
 
         if (index != MU_CONFIG_NONE) {
             return mu_stateless_applies(config, index, sched->now_ms);

@@ -169,7 +169,7 @@ visible_values_collect(struct mu_acl_view *view)
                                     ? mu_doc_attribute_value(one, i)
                                     : mu_secret_mask_attribute(&view->arena, one, i, NULL);
 
-            if (mu_state_find_primitive(view->state->config, value) == MU_CONFIG_NONE) {
+            if (mu_state_find_resource(view->state->config, value) == MU_CONFIG_NONE) {
                 *mu_vec_add(&view->arena, &view->literals) = value;
             }
         }

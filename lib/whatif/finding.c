@@ -592,7 +592,7 @@ judge_agents(const struct mu_snapshot *snapshot, const struct mu_machine *machin
 
     for (uint32_t i = 0; i < machine->agents_count; i++) {
         const struct mu_machine_agent *agent = &machine->agents[i];
-        uint32_t primitive = mu_config_find_resource(config, agent->resource);
+        uint32_t primitive = mu_config_find_primitive(config, agent->resource);
 
         if (primitive == MU_CONFIG_NONE || !may_run_on(snapshot, primitive, node)) {
             continue;
@@ -696,7 +696,7 @@ judge_hooks(const struct mu_snapshot *snapshot, const struct mu_machine *machine
 {
     for (uint32_t i = 0; i < machine->broken_hooks_count; i++) {
         const char *id = machine->broken_hooks[i];
-        uint32_t index = mu_config_find_resource(snapshot->config, id);
+        uint32_t index = mu_config_find_primitive(snapshot->config, id);
         const struct mu_hook *hook =
             index == MU_CONFIG_NONE ? NULL
                                     : mu_hook_find(snapshot->config->resources[index].provider,
