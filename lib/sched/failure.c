@@ -378,6 +378,15 @@ is_fencing_futile(struct mu_sched *sched, const struct mu_sched_resource *resour
            !has_failed_op(status, resource->name, &(struct mu_config_op){.name = "stop"});
 }
 
+/* Returns whether the history of 'connection' is that of a service whose ID it has taken. */
+static bool
+is_former_service(const struct mu_status_node *node, const struct mu_sched_resource *connection)
+{
+    return MU_ANY(known, node->resources, node->resources_count,
+                  mu_text_equal(known->id, connection->name) &&
+                      !mu_config_is_connection(known->provider, known->type));
+}
+
 enum mu_answer
 mu_failure_choose_recovery(struct mu_sched *sched, const struct mu_sched_resource *resource,
                            uint32_t node, const struct mu_status_op *op)
@@ -391,7 +400,7 @@ mu_failure_choose_recovery(struct mu_sched *sched, const struct mu_sched_resourc
     }
     /* A live cluster determines by itself whether a node without a connection is lost. */
     if (is_default && mu_remote_has_reported_state(sched, resource) &&
-        op->task != MU_OP_TASK_START) {
+        op->task != MU_OP_TASK_START && !is_former_service(sched->nodes[node].status, resource)) {
         return MU_ANSWER_RESTART;
     }
     if (is_default && resource->container) {
