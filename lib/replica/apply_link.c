@@ -769,9 +769,14 @@ is_guest_deadlocked(const struct mu_state *state, const struct mu_state_node *no
 static bool
 is_connection_abandoned(const struct mu_state *state, const struct mu_state_node *node)
 {
+    /* A planned start can be that of a service which has taken the connection's ID. */
+    const bool is_replaced = !mu_remotes_find_config(state, node) &&
+                             mu_state_find_primitive(state->config, node->name) != MU_CONFIG_NONE &&
+                             mu_state_level(state) >= MU_FEATURE_REPLACED_CONNECTION;
+
     return state->time_ms - node->remote.failed_ms >= ABANDONED_MS && node->remote.retry_ms == 0 &&
            mu_safety_is_managed(state, node->name) && !is_removed_guest(state, node) &&
-           (!mu_runner_may_plan(state, node->name, MU_TASK_START) ||
+           (is_replaced || !mu_runner_may_plan(state, node->name, MU_TASK_START) ||
             is_guest_deadlocked(state, node));
 }
 

@@ -48,6 +48,8 @@ enum {
     MU_FEATURE_RECONNECT = 9,
     /* A remote node that was removed is known to be empty when it is added again. */
     MU_FEATURE_RETURNING_REMOTE = 10,
+    /* A connection whose ID another primitive takes is tracked until its node is down. */
+    MU_FEATURE_REPLACED_CONNECTION = 10,
     /* The state records that a remote node has shut down cleanly. */
     MU_FEATURE_REMOTE_SHUTDOWN = 9,
     /* All nodes record displaced promoted roles, and demoted instances that must stop. */

@@ -441,11 +441,15 @@ mu_removed_is_unconfigured(const struct mu_state *state, const char *id)
 static bool
 is_configured(const struct mu_state *state, const struct mu_state_removed *removed)
 {
+    const struct mu_agent_spec agent = mu_removed_get_agent(removed);
+    const uint32_t gate = mu_removed_is_connection(state, removed) ? MU_FEATURE_REPLACED_CONNECTION
+                                                                   : MU_FEATURE_FORMER_AGENT;
+
     return !mu_removed_is_unconfigured(state, removed->resource) &&
            (!strchr(removed->resource, ':') ||
             mu_state_level(state) >= MU_FEATURE_NUMBERED_HISTORY) &&
-           !(mu_removed_is_former_agent(state, removed) &&
-             mu_state_level(state) >= MU_FEATURE_FORMER_AGENT);
+           !(mu_evidence_is_other_agent(state->config, removed->resource, &agent) &&
+             mu_state_level(state) >= gate);
 }
 
 /* What is recorded of it goes when it is stopped. A connection stands for its node. */
