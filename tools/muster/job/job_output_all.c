@@ -185,8 +185,8 @@ job_fetch(struct reader *reader, int64_t first, int64_t last)
     (void)json_object_set_new(request, "last_task", json_integer(last));
     code = request_send(reader, request, &answer);
     json_decref(reader->page.job);
-    reader->page = (struct page){
-        .job = json_incref(json_array_get(json_object_get(answer.result, "jobs"), 0))};
+    memset(&reader->page, 0, sizeof(reader->page));
+    reader->page.job = json_incref(json_array_get(json_object_get(answer.result, "jobs"), 0));
     json_decref(answer.result);
     if (answer.error == -EINVAL) {
         return mu_tool_fail(reader->tool, "--all is not supported by the musterd of this node; "
