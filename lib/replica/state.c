@@ -1044,17 +1044,6 @@ mu_state_find_primitive(const struct mu_config *config, const char *resource)
 }
 
 uint32_t
-mu_state_find_container(const struct mu_config *config, const char *resource)
-{
-    const uint32_t index = mu_state_find_resource(config, resource);
-
-    return index != MU_CONFIG_NONE && (config->resources[index].kind == MU_RESOURCE_PRIMITIVE ||
-                                       config->resources[index].guest_node != MU_CONFIG_NONE)
-               ? index
-               : MU_CONFIG_NONE;
-}
-
-uint32_t
 mu_state_level(const struct mu_state *state)
 {
     uint32_t level = UINT32_MAX;

@@ -810,9 +810,6 @@ uint32_t mu_state_find_primitive(const struct mu_config *config, const char *res
 /* The same for a resource of any kind, such as a group with the ID of a removed primitive. */
 uint32_t mu_state_find_resource(const struct mu_config *config, const char *resource);
 
-/* The same for a primitive, or for any resource that a connection names as its "container". */
-uint32_t mu_state_find_container(const struct mu_config *config, const char *resource);
-
 /* Returns the node called 'name', or null. */
 const struct mu_state_node *
 mu_state_find_node_by_name(const struct mu_state *state, const char *name);

@@ -1,0 +1,25 @@
+<configuration>
+  <crm_config/>
+  <nodes/>
+  <resources>
+    <primitive id="fence" class="stonith" type="fence_sim">
+      <instance_attributes id="finstance">
+        <nvpair id="f-pcmk_host_list" name="pcmk_host_list" value="n1 n2 n3 r1"/>
+        <nvpair id="f-x" name="x" value="1"/>
+      </instance_attributes>
+      <meta_attributes id="fmeta"/>
+    </primitive>
+    <group id="g">
+      <primitive id="vm1" class="ocf" provider="sim" type="Work"/>
+    </group>
+    <primitive id="s0" class="ocf" provider="sim" type="Work"/>
+    <primitive id="guest1" class="ocf" provider="pacemaker" type="remote">
+      <meta_attributes id="cmeta">
+        <nvpair id="c-container" name="container" value="g"/>
+      </meta_attributes>
+    </primitive>
+  </resources>
+  <constraints>
+    <rsc_location id="l" rsc="s0" node="guest1" score="100"/>
+  </constraints>
+</configuration>
