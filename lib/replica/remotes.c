@@ -2,7 +2,6 @@
 #include "replica/remotes.h"
 
 #include <string.h>
-#include <strings.h>
 
 #include "base/array.h"
 #include "base/text.h"
@@ -226,7 +225,7 @@ is_stopped_by_quorum_policy(const struct mu_state *state, const struct mu_state_
         return false;
     }
     needs = mu_lookup_meta(config, container, state->wall_ms, "requires");
-    return !(needs && strcasecmp(needs, "nothing") == 0) &&
+    return !(needs && mu_text_casecmp(needs, "nothing") == 0) &&
            !mu_guest_record_find_unmanaged(state, guest);
 }
 
