@@ -389,6 +389,10 @@ instances_count(const struct mu_state *state, const struct mu_config *config, ui
     return count < MU_INSTANCES_COUNT_MAX ? count : MU_INSTANCES_COUNT_MAX;
 }
 
+/* Each row can cost a stop on every node, and the removal of an oversized clone must stay cheap.
+ * Further instances are stopped where the history shows them. */
+enum { LISTED_INSTANCES_MAX = 32 };
+
 struct mu_removed
 mu_removed_list_instances(struct mu_arena *arena, const struct mu_state *state,
                           const struct mu_config *config, struct mu_removed primitives)
@@ -406,7 +410,7 @@ mu_removed_list_instances(struct mu_arena *arena, const struct mu_state *state,
         if (count < 0) {
             *mu_vec_add(arena, &list) = row;
         }
-        for (int32_t number = 0; number < count; number++) {
+        for (int32_t number = 0; number < count && number < LISTED_INSTANCES_MAX; number++) {
             row.resource = mu_text_make(arena, "%s:%d", id, (int)number);
             *mu_vec_add(arena, &list) = row;
         }
