@@ -407,29 +407,31 @@ doings_look(const struct mu_sched_resource *instance, struct doings *doings)
         doings->is_restarting || (is_starting && is_stopping);
 }
 
-/* An unfinished migration leaves an anonymous instance on two nodes. The clone's own ordering does
- * not keep another instance from starting over it, if any stop in the clone is blocked. */
+/* Anonymous instances on one node are the same service. The clone's own ordering does not keep one
+ * from starting over another, if any stop in the clone is blocked. */
 static void
-half_moved_order(struct mu_sched *sched, const struct mu_sched_resource *instance)
+replacement_order(struct mu_sched *sched, const struct mu_sched_resource *instance)
 {
+    const uint32_t node = instance->assigned;
+
     for (uint32_t i = 0; i < instance->children_count; i++) {
-        half_moved_order(sched, instance->children[i]);
+        replacement_order(sched, instance->children[i]);
     }
-    if (instance->children_count > 0 || instance->is_unique || instance->running_on.count < 2) {
+    if (instance->children_count > 0 || instance->is_unique || node == MU_STATE_NONE) {
         return;
     }
-    for (size_t i = 0; i < sched->resources.count; i++) {
-        const struct mu_sched_resource *other = sched->resources.items[i];
-        struct mu_sched_action *stop;
-        struct mu_sched_action *start;
+    struct mu_sched_action *start = mu_action_find(instance, mu_key(MU_VERB_START), node);
 
-        if (other == instance || other->config != instance->config ||
-            !mu_state_runs_on(instance, other->assigned)) {
-            continue;
-        }
-        stop = mu_action_find(instance, mu_key(MU_VERB_STOP), other->assigned);
-        start = mu_action_find(other, mu_key(MU_VERB_START), other->assigned);
-        if (stop && start && !mu_action_has(start, MU_FLAG_OPTIONAL)) {
+    if (!start || mu_action_has(start, MU_FLAG_OPTIONAL)) {
+        return;
+    }
+    for (size_t i = 0; i < sched->nodes[node].running.count; i++) {
+        const struct mu_sched_resource *other = sched->nodes[node].running.items[i];
+        struct mu_sched_action *stop = other != instance && other->config == instance->config
+                                           ? mu_action_find(other, mu_key(MU_VERB_STOP), node)
+                                           : NULL;
+
+        if (stop) {
             (void)mu_order_edge(sched, stop, start, MU_ORDER_UNRUNNABLE_BLOCKS);
         }
     }
@@ -446,7 +448,7 @@ mu_clone_act(struct mu_sched *sched, struct mu_sched_resource *clone)
         mu_transition_act(sched, clone->children[i]);
         doings_look(clone->children[i], &doings);
     }
-    half_moved_order(sched, clone);
+    replacement_order(sched, clone);
     (void)mu_action_get_pseudo(sched, clone, mu_key(MU_VERB_START),
                                doings.is_starting);
     running = mu_action_get_pseudo(sched, clone, mu_key(MU_VERB_RUNNING),
