@@ -59,6 +59,7 @@ REGRESSIONS = (
     146059, 146334,  # A restless resource is restrained.
     197679,  # A migration continues without a probe of its target.
     400029, 400200,  # The members of a group are not colocated.
+    18009042,  # A failed demote blocks on an unclean node.
     10007716,  # The order of the sum matters.
 )
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "sched/action.h"
+#include "sched/active.h"
 #include "sched/explain.h"
 #include "sched/history.h"
 #include "sched/order.h"
@@ -92,7 +93,7 @@ active_count(struct mu_sched *sched, struct mu_sched_resource *resource,
     if (role == MU_ROLE_PROMOTED) {
         resource->role = role;
     }
-    mu_history_add_active(sched, resource, node, false);
+    mu_active_add(sched, resource, node, false);
 }
 
 /* Tells whether 'resource' is active on no other node than 'node', but for lost

@@ -13,6 +13,7 @@
 #include "model/names.h"
 #include "model/stateless.h"
 #include "sched/action.h"
+#include "sched/active.h"
 #include "sched/change.h"
 #include "sched/explain.h"
 #include "sched/failure.h"
@@ -326,8 +327,12 @@ history_result_correct(struct mu_history *history, bool is_expired)
             !resource->is_managed) {
             history->status = MU_OP_STATUS_DONE;
             resource->role = MU_ROLE_STOPPED;
-            history->answer = MU_ANSWER_IGNORE;
             resource->next_role = MU_ROLE_UNKNOWN;
+            /* A start cancels the monitor of the stopped role, and the standby would return. */
+            if (history->answer != MU_ANSWER_STANDBY || op->key.interval_ms == 0 ||
+                (history->sched->flags & MU_SCHED_BARE)) {
+                history->answer = MU_ANSWER_IGNORE;
+            }
         }
         break;
     case MU_RC_PROMOTED:
@@ -517,119 +522,6 @@ is_online(const struct move *move, uint32_t node)
     return node != MU_STATE_NONE && move->sched->nodes[node].is_online;
 }
 
-/* On both ends of its live move, and nowhere else: that is as it should be. */
-static bool
-is_arriving(const struct mu_sched_resource *resource)
-{
-    unsigned found = 0;
-
-    for (size_t i = 0; i < resource->running_on.count; i++) {
-        uint32_t node = resource->running_on.items[i];
-
-        found += node == resource->migrate_source ||
-                 node == resource->migrate_target;
-    }
-    return found == 2 && resource->running_on.count == 2;
-}
-
-/* Nothing can be done with 'resource' until somebody helps. */
-static void
-history_block(struct mu_sched_resource *resource)
-{
-    resource->is_managed = false;
-    resource->is_blocked = true;
-}
-
-static void
-multiply_active(struct mu_sched *sched, struct mu_sched_resource *resource)
-{
-    switch (resource->traits->multiple_active) {
-    case MU_MULTIPLE_STOP_ONLY:
-        mu_score_ban(
-            sched, resource,
-            &(struct mu_plan_reason){.kind = MU_REASON_MULTIPLE_ACTIVE});
-        break;
-    case MU_MULTIPLE_BLOCK:
-        history_block(resource);
-        if (resource->parent && resource->parent->kind == MU_RESOURCE_GROUP &&
-            resource->parent->traits->multiple_active == MU_MULTIPLE_BLOCK) {
-            for (uint32_t i = 0; i < resource->parent->children_count; i++) {
-                history_block(resource->parent->children[i]);
-            }
-        }
-        break;
-    case MU_MULTIPLE_STOP_UNEXPECTED:
-        resource->is_stop_unexpected = true;
-        break;
-    case MU_MULTIPLE_STOP_START:
-        break;
-    }
-}
-
-/* What runs in a guest counts for its host too. */
-static void
-priority_add(struct mu_sched *sched, struct mu_sched_node *node, int32_t priority)
-{
-    const struct mu_sched_resource *container = node->is_guest ? node->connection->container : NULL;
-
-    node->priority += priority;
-    for (size_t i = 0; container && i < container->running_on.count; i++) {
-        sched->nodes[container->running_on.items[i]].priority += priority;
-    }
-}
-
-/* The stop of a removed resource does not wait for a node that might never be connected in time:
- * removed remote nodes are connected only to be emptied, and unclean ones can stay unreachable. */
-static bool
-is_kept_by_held_node(const struct mu_sched_resource *resource, const struct mu_sched_node *node)
-{
-    return node->is_held &&
-           !(resource->config == MU_STATE_NONE &&
-             (node->status->is_orphaned || node->status->remote_state == MU_REMOTE_STATE_UNCLEAN));
-}
-
-void
-mu_history_add_active(struct mu_sched *sched,
-                      struct mu_sched_resource *resource, uint32_t node,
-                      bool has_failed)
-{
-    if (mu_state_runs_on(resource, node)) {
-        return;
-    }
-    *mu_vec_add(sched->arena, &resource->running_on) = node;
-    if (resource->kind == MU_RESOURCE_PRIMITIVE) {
-        *mu_vec_add(sched->arena, &sched->nodes[node].running) = resource;
-        if (resource->priority != 0 && !has_failed) {
-            priority_add(sched, &sched->nodes[node],
-                         resource->priority + (resource->role == MU_ROLE_PROMOTED ? 1 : 0));
-        }
-        if (sched->nodes[node].is_in_maintenance) {
-            resource->is_managed = false;
-            resource->is_in_maintenance = true;
-        } else if (is_kept_by_held_node(resource, &sched->nodes[node])) {
-            resource->is_managed = false; /* Kept until its daemon is back. */
-        }
-    }
-    if (!resource->is_managed) {
-        static const struct mu_plan_reason unmanaged = {
-            .kind = MU_REASON_UNMANAGED};
-
-        mu_score_give(sched, resource, node, MU_SCORE_INFINITY, &unmanaged);
-        for (struct mu_sched_resource *parent = resource->parent;
-             parent && sched->nodes[node].is_online; parent = parent->parent) {
-            *mu_vec_add(sched->arena, &parent->running_on) = node;
-        }
-        return;
-    }
-    if (resource->kind == MU_RESOURCE_PRIMITIVE &&
-        resource->running_on.count > 1 && !is_arriving(resource)) {
-        multiply_active(sched, resource);
-    }
-    if (resource->parent) {
-        mu_history_add_active(sched, resource->parent, node, false);
-    }
-}
-
 /* The move cannot be trusted: recover, and do not move alive again. */
 static void
 fail(struct mu_history *history)
@@ -697,7 +589,7 @@ migrate_read_to_done(struct mu_history *history)
     is_active_on_target = !is_target_newer && is_online(&move, move.target);
     if (from && from->status != MU_OP_STATUS_PENDING) {
         if (is_active_on_target) {
-            mu_history_add_active(history->sched, resource, move.target, true);
+            mu_active_add(history->sched, resource, move.target, true);
         } else {
             fail(history);
         }
@@ -708,7 +600,7 @@ migrate_read_to_done(struct mu_history *history)
         return; /* A probe will tell. */
     }
     if (is_active_on_target) {
-        mu_history_add_active(history->sched, resource, move.target, false);
+        mu_active_add(history->sched, resource, move.target, false);
         if (is_online(&move, move.source)) {
             resource->migrate_source = move.source;
             resource->migrate_target = move.target;
@@ -865,8 +757,8 @@ migrate_read_to_failed(struct mu_history *history)
         !has_newer_state(&move, move.target, from ? from : move.op,
                          from != NULL)) {
         if (is_online(&move, move.target)) {
-            mu_history_add_active(history->sched, history->resource,
-                                  move.target, false);
+            mu_active_add(history->sched, history->resource,
+                          move.target, false);
         }
     } else if (!has_newer_op(&move, move.source, move.op, true)) {
         dangling_add(history);
@@ -891,8 +783,8 @@ migrate_read_from_failed(struct mu_history *history)
     if (!is_unknown_on(&move, move.source) &&
         !has_newer_state(&move, move.source, to ? to : move.op, to != NULL) &&
         is_online(&move, move.source)) {
-        mu_history_add_active(history->sched, history->resource, move.source,
-                              true);
+        mu_active_add(history->sched, history->resource, move.source,
+                      true);
     }
 }
 
@@ -1164,7 +1056,7 @@ answer_apply(struct mu_history *history, enum mu_answer answer)
             mu_names_failure(sched->arena, history->last_failure));
         break;
     case MU_ANSWER_BLOCK:
-        history_block(resource);
+        mu_active_block(resource);
         break;
     case MU_ANSWER_BAN:
         mu_score_give(sched, resource, history->node, -MU_SCORE_INFINITY,
@@ -1206,13 +1098,15 @@ active_apply(struct mu_history *history, enum mu_answer answer)
 {
     struct mu_sched_resource *resource = history->resource;
 
-    mu_history_add_active(history->sched, resource, history->node,
-                          history->answer != MU_ANSWER_IGNORE);
+    mu_active_add(history->sched, resource, history->node,
+                  history->answer != MU_ANSWER_IGNORE);
     if (answer != MU_ANSWER_IGNORE) {
         resource->is_failed = true;
         resource->failed_op = history->last_failure;
         resource->has_fence_failure |= answer == MU_ANSWER_FENCE;
         resource->has_other_failure |= answer != MU_ANSWER_FENCE;
+    } else if (history->answer == MU_ANSWER_BLOCK && resource->next_role == MU_ROLE_STOPPED) {
+        resource->failed_op = history->last_failure; /* It decides the role despite the fencing. */
     }
     if (answer != MU_ANSWER_IGNORE && answer != MU_ANSWER_DEMOTE &&
         answer != MU_ANSWER_BLOCK) {

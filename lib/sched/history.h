@@ -13,11 +13,6 @@
 /* Replays everything. */
 void mu_history_run(struct mu_sched *sched);
 
-/* Records that 'resource' is active on 'node'; 'has_failed' there. */
-void mu_history_add_active(struct mu_sched *sched,
-                           struct mu_sched_resource *resource, uint32_t node,
-                           bool has_failed);
-
 /* Records that the state of 'resource' on 'node' is known, or will be: of what
  * is not unique, what is known of one instance is known of all. */
 void mu_history_add_known(struct mu_sched_resource *resource, uint32_t node);

@@ -605,9 +605,12 @@ primitive_assign(struct mu_sched *sched, struct mu_sched_resource *resource,
     colocations_apply(sched, resource);
 
     if (resource->next_role == MU_ROLE_STOPPED) {
+        /* Only on-fail=block keeps the role after a failed demote. */
+        const bool is_demote_blocked = resource->role == MU_ROLE_PROMOTED && resource->failed_op &&
+                                       resource->failed_op->task == MU_OP_TASK_DEMOTE;
         const struct mu_plan_reason stopped = {
             .kind = stop_reason(sched, resource),
-            .numbers = {0, resource->is_blocked},
+            .numbers = {0, resource->is_blocked || is_demote_blocked},
             .op = resource->failed_op};
 
         mu_score_give(sched, resource, MU_STATE_NONE, -MU_SCORE_INFINITY,

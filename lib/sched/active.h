@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_SCHED_ACTIVE_H
+#define MU_SCHED_ACTIVE_H
+
+/* Records where a resource is active, and applies the consequences: node maintenance, fencing
+ * priority and multiple-active. Recording the same node again changes nothing. */
+
+#include "sched/state.h"
+
+void mu_active_add(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node,
+                   bool has_failed);
+
+/* Allows no action on 'resource' until an administrator intervenes. */
+void mu_active_block(struct mu_sched_resource *resource);
+
+#endif /* MU_SCHED_ACTIVE_H */
