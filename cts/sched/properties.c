@@ -333,6 +333,27 @@ has_parallel_colocations(const struct mu_config *config)
     return false;
 }
 
+static int32_t
+finite_size(int32_t score)
+{
+    return abs(score) < MU_SCORE_INFINITY ? abs(score) : 0;
+}
+
+/* A sum that has reached INFINITY stays there, as in Pacemaker, so it depends on its order. */
+static bool
+has_saturating_locations(const struct mu_config *config)
+{
+    int64_t sum = 0;
+
+    for (uint32_t i = 0; i < config->locations_count; i++) {
+        sum += finite_size(config->locations[i].score);
+        for (uint32_t k = 0; k < config->locations[i].rules_count; k++) {
+            sum += finite_size(config->locations[i].rules[k].score);
+        }
+    }
+    return sum >= MU_SCORE_INFINITY;
+}
+
 /* Such a loop can block its own actions, and is then not in the plan. */
 static bool
 has_opposite_orders(const struct mu_config *config)
@@ -356,7 +377,8 @@ mu_properties_check(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     }
     /* Which ordering of a loop is given up depends on how they are listed. */
     if (!look.plan->is_in_loop && !mu_sched_plan(arena, snapshot, MU_SCHED_BARE)->is_in_loop &&
-        !has_opposite_orders(snapshot->config) && !has_parallel_colocations(snapshot->config)) {
+        !has_opposite_orders(snapshot->config) && !has_parallel_colocations(snapshot->config) &&
+        !has_saturating_locations(snapshot->config)) {
         permuted_check(&look, permuted);
     }
     snapshot = live_make(arena, snapshot);
