@@ -116,6 +116,8 @@ enum {
     MU_FEATURE_REMOTE_BANS = 10,
     /* The head start in a split of two nodes covers a slow fence device. */
     MU_FEATURE_SLOW_DEVICE = 10,
+    /* The loss of quorum also cancels a fence agent that a lease has overtaken. */
+    MU_FEATURE_OVERTAKEN_QUORUM = 10,
     /* A wide job fails if a limit has killed a process on any of its nodes. */
     MU_FEATURE_WIDE_LIMITS = 10,
     /* Down voters are doubted while quorum rests on nodes without a daemon; see doubt.h. */

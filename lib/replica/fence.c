@@ -1139,6 +1139,10 @@ mu_fence_reassign(struct mu_apply *apply)
         const struct mu_state_node *executor =
             mu_state_find_node(state, fence->executor_id);
 
+        if (is_overtaken(fence) && !may_shoot(state, fence) &&
+            mu_state_level(state) >= MU_FEATURE_OVERTAKEN_QUORUM) {
+            overtaken_cancel(apply, fence); /* The target can reboot and gain quorum. */
+        }
         if (is_pending(fence) && !may_shoot(state, fence)) {
             attempt_hold(apply, fence);
             continue;
