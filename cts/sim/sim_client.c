@@ -419,6 +419,9 @@ mu_sim_client_reply(struct mu_sim *sim, uint32_t node,
                      : effect->error == -ETIMEDOUT ? MU_SIM_REQUEST_UNKNOWN
                                                    : MU_SIM_REQUEST_REFUSED;
     request->ended_ring = mu_sim_ring_newest(sim);
+    if (effect->error == -ENOSPC && request->type == MU_REQUEST_CONFIG) {
+        request->rejected_epoch = mu_core_get_state(sim->nodes[node].core)->epoch;
+    }
     if (effect->error) {
         clients->refused_count++;
         return;

@@ -32,7 +32,8 @@ struct mu_sim_request {
         MU_SIM_REQUEST_REFUSED,
         MU_SIM_REQUEST_UNKNOWN, /* The daemon died first, or gave up. */
     } state;
-    uint64_t ended_ring; /* Newest ring when it was no longer open. */
+    uint64_t ended_ring;     /* Newest ring when it was no longer open. */
+    uint64_t rejected_epoch; /* The epoch that rejected it after it was proposed, or 0. */
 };
 
 struct mu_sim_clients {

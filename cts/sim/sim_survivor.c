@@ -6,6 +6,7 @@
 
 #include "base/array.h"
 #include "cts/sim/sim.h"
+#include "node/core_private.h"
 #include "replica/fence_lease.h"
 #include "replica/state.h"
 
@@ -57,6 +58,26 @@ mu_sim_survivor_begin(struct mu_sim *sim)
     }
 }
 
+/* A disk that has not stored a rejection cannot distinguish the change from a committed one. */
+static void
+reopen_unstored_rejections(struct mu_sim *sim)
+{
+    uint64_t oldest_epoch = UINT64_MAX;
+
+    for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
+        const struct mu_core *core = sim->nodes[node].core;
+
+        if (core && core->storage.promised_epoch < oldest_epoch) {
+            oldest_epoch = core->storage.promised_epoch;
+        }
+    }
+    for (uint32_t i = 0; i < sim->clients.requests_count; i++) {
+        if (sim->clients.requests[i].rejected_epoch > oldest_epoch) {
+            sim->clients.requests[i].state = MU_SIM_REQUEST_UNKNOWN;
+        }
+    }
+}
+
 void
 mu_sim_survivor_fork(struct mu_sim *sim)
 {
@@ -64,6 +85,7 @@ mu_sim_survivor_fork(struct mu_sim *sim)
 
     sim->survivor.is_forced = true;
     mu_sim_job_fork(sim);
+    reopen_unstored_rejections(sim);
     sim->survivor.acked_version = checks->acked.version;
     checks->acked = (struct mu_check_acked){0};
     checks->newest_epoch = checks->newest_index = 0;

@@ -19,6 +19,8 @@
  *   nodes in that way, and it is never drawn.
  * - Unknown remote node (R1): a node that only the others know keeps its resources, so the operator
  *   powers it off first.
+ * - Lost rejection (S3): a rejected change can take effect if only the other nodes have stored its
+ *   rejection.
  * - Lost history (J2 to J4, P1, T1): jobs, their outcomes and ticket changes are lost if only the
  *   other nodes have stored them. */
 
