@@ -84,6 +84,7 @@ mu_check_changes(struct mu_sim *sim, uint32_t node, const struct mu_state *state
                                          state->config_index << 32 | sim->clients.refused_count};
     uint64_t accepted;
     uint64_t wrong;
+    bool is_decided;
     struct fates fates;
 
     if (log->epoch == now.epoch && log->view == now.view && log->index == now.index) {
@@ -92,7 +93,10 @@ mu_check_changes(struct mu_sim *sim, uint32_t node, const struct mu_state *state
     *log = now;
     fates = find_fates(sim, sim->nodes[node].ring_number);
     accepted = find_accepted(sim, state);
-    wrong = accepted & (fates.refused | checks->passed_over);
+    /* A disk does not show whether its last change was committed. A cold start loads that change,
+     * and only its first complete view decides it. */
+    is_decided = state->is_complete || state->complete_epoch != 0;
+    wrong = accepted & (fates.refused | (is_decided ? checks->passed_over : 0));
     if (wrong) {
         int version = __builtin_ctzll(wrong) + 1;
 

@@ -38,12 +38,19 @@ mu_gather_next_epoch(const struct mu_core *core, uint64_t epoch,
                                         : mu_state_epoch_after(epoch);
 }
 
+/* A cold start can load a change that was only proposed, and commits it with the first complete
+ * view. If quorum is lost before that view, the other nodes can start without the change. */
 static uint64_t
 state_index(const struct mu_state *state)
 {
-    return state->proposal.is_present
-               ? state->proposal.index | MU_HELLO_PROPOSED
-               : mu_state_sequence(state);
+    const uint64_t sequence = mu_state_sequence(state);
+    const bool is_uncommitted = sequence > 0 && !state->is_quorate && state->complete_epoch == 0 &&
+                                mu_state_level(state) >= MU_FEATURE_MISSED_BOOT;
+
+    if (state->proposal.is_present) {
+        return state->proposal.index | MU_HELLO_PROPOSED;
+    }
+    return is_uncommitted ? sequence | MU_HELLO_PROPOSED : sequence;
 }
 
 /* The link to a dead node can look up for seconds, so it counts only in a contested
@@ -491,10 +498,9 @@ view_first_send(struct mu_core *core, struct choice choice)
             mu_view_add_member(&view, hello, !is_source && !is_same);
         }
     }
-    view.epoch = !view.is_quorate ? own->state_epoch
-                 : choice.is_cold
-                     ? mu_state_epoch_after(epoch_max + COLD_EPOCHS)
-                     : mu_gather_next_epoch(core, epoch_max, view.members_count);
+    epoch_max += choice.is_cold ? COLD_EPOCHS : 0;
+    view.epoch = view.is_quorate ? mu_gather_next_epoch(core, epoch_max, view.members_count)
+                                 : own->state_epoch;
     if (view.is_quorate && is_anybody_forced(core) && !is_newest_here(core)) {
         view.epoch =
             mu_state_epoch_forced(view.epoch, core->wall_ms) + mu_state_epoch_carry(view.epoch);
