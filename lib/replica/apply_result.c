@@ -434,6 +434,10 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
     if (result_discard(apply, &flight, &body->result)) {
         return;
     }
+    /* The stop of a connection removes the operations of its node, which shifts the array. */
+    if (flight.remote_id != 0 && mu_state_level(state) >= MU_FEATURE_CONNECTION_STOP) {
+        found = &flight;
+    }
     if (flight.remote_id != 0 && mu_apply_link_result(apply, found, &body->result)) {
         return;
     }

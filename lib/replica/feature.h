@@ -128,6 +128,8 @@ enum {
     MU_FEATURE_CONFIRMED_HALF = 10,
     /* A remote node that reports a newer connection is taken over, and does not count as down. */
     MU_FEATURE_REMOTE_IN_USE = 10,
+    /* The result of a connection's stop is never taken for that of another connection's start. */
+    MU_FEATURE_CONNECTION_STOP = 10,
     /* A second forced start does not reuse the numbers of job runs. */
     MU_FEATURE_EPOCH_CARRY = 10,
     /* Without fencing, lost nodes do not hold up the recovery of a guest. */
