@@ -909,6 +909,11 @@ mu_removed_retry_stop(struct mu_state *state, uint32_t node_id, const char *reso
     row->op.interval_ms = 0;
     row->rc = 0;
     row->status = MU_OP_STATUS_DONE;
+    /* The agent has not given this answer, so the row must not pass for a real probe. */
+    if ((last.rc != row->rc || last.status != row->status) &&
+        mu_state_level(state) >= MU_FEATURE_UNPROVEN) {
+        row->expected_rc = MU_RC_OK;
+    }
     mu_reason_set_exit(state, row, MU_FAILURE_TEXT, "");
     if (mu_state_level(state) >= MU_FEATURE_KEEP_PRESUMED &&
         mu_evidence_is_activity_unproven(state, &last)) {
