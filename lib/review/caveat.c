@@ -250,10 +250,8 @@ add_undecided(const struct mu_review_outcome *outcome, const struct mu_race *rac
 static void
 add_races(const struct mu_review_outcome *outcome, mu_caveats *list)
 {
-    const struct mu_race same =
-        mu_race_find(outcome->arena, outcome->chain, outcome->applied, MU_RACE_SAME_SCORES);
-    const struct mu_race any =
-        mu_race_find(outcome->arena, outcome->chain, outcome->applied, MU_RACE_ANY_SCORES);
+    const struct mu_race same = mu_race_find(outcome, MU_RACE_SAME_SCORES);
+    const struct mu_race any = mu_race_find(outcome, MU_RACE_ANY_SCORES);
 
     add_undecided(
         outcome, &same, NULL,

@@ -362,8 +362,8 @@ mu_outcome_list_disruptions(struct mu_review_outcome *outcome)
 {
     const struct mu_plan_chain *chain = mu_outcome_get_chain(outcome);
     const struct races races = {
-        .same_scores = mu_race_find(outcome->arena, chain, outcome->applied, MU_RACE_SAME_SCORES),
-        .any_scores = mu_race_find(outcome->arena, chain, outcome->applied, MU_RACE_ANY_SCORES),
+        .same_scores = mu_race_find(outcome, MU_RACE_SAME_SCORES),
+        .any_scores = mu_race_find(outcome, MU_RACE_ANY_SCORES),
     };
     mu_disruptions list = {0};
 

@@ -7,6 +7,7 @@
 #include "model/failure_mark.h"
 #include "model/lookup.h"
 #include "model/params.h"
+#include "replica/removed.h"
 #include "sched/inject_plan.h"
 #include "sched/intent.h"
 #include "sched/ties.h"
@@ -185,15 +186,27 @@ has_failure(const struct mu_status_node *node, const char *resource)
     return history && MU_ANY(op, history->ops, history->ops_count, op->is_failure);
 }
 
+static bool
+has_former_agent(const struct mu_state *state, const char *resource)
+{
+    return state && MU_ANY(one, state->removed, state->removed_count,
+                           mu_text_is_instance(resource, one->resource) &&
+                               mu_removed_is_former_agent(state, one));
+}
+
 /* Only a new plan continues after a former agent, a cleared history or a failure with a back-off.
  */
 static bool
-needs_next_plan(const struct mu_plan_step *step, const struct mu_action *action)
+needs_next_plan(const struct mu_state *state, const struct mu_plan_step *step,
+                const struct mu_action *action)
 {
     const struct mu_config *config = step->snapshot->config;
 
     if (action->primitive == MU_PLAN_NONE) {
         return false;
+    }
+    if (action->kind == MU_ACTION_RESOURCE && action->task == MU_TASK_MONITOR) {
+        return action->op.interval_ms == 0 && has_former_agent(state, action->op.resource);
     }
     if (action->kind != MU_ACTION_RESOURCE || action->task != MU_TASK_STOP) {
         return action->task == MU_TASK_CLEAR_FAILCOUNT || action->task == MU_TASK_DELETE;
@@ -248,16 +261,19 @@ is_interrupted_by_score(struct mu_arena *arena, const struct mu_plan_step *step)
 }
 
 static bool
-is_interrupted(struct mu_arena *arena, const struct mu_plan_chain *chain,
-               const struct mu_plan_step *step)
+is_interrupted(const struct mu_review_outcome *outcome, const struct mu_plan_step *step)
 {
     const struct mu_config *config = step->snapshot->config;
-    const struct mu_overrides overrides = mu_override_list(arena, config);
+    const struct mu_overrides overrides = mu_override_list(outcome->arena, config);
     const struct mu_plan *plan = step->expected;
     const struct mu_action *event =
         MU_FIND(one, plan->actions, plan->actions_count, changes_nodes(one));
-    const struct mu_action *partial =
-        MU_FIND(one, plan->actions, plan->actions_count, needs_next_plan(step, one));
+    const struct mu_action *partial = MU_FIND(one, plan->actions, plan->actions_count,
+                                              needs_next_plan(outcome->state, step, one));
+    /* The next plan of each resource can interrupt the placement of the other. */
+    const bool has_two_partials = partial && MU_ANY(one, plan->actions, plan->actions_count,
+                                                    one->primitive != partial->primitive &&
+                                                        needs_next_plan(outcome->state, step, one));
     const int64_t timer_ms = next_timer_ms(step);
 
     return plan != step->plan ||
@@ -266,10 +282,10 @@ is_interrupted(struct mu_arena *arena, const struct mu_plan_chain *chain,
                       (is_shared_demote(step->snapshot, plan, one) &&
                        (event || outlasts_move(config, &overrides, one)))) ||
            MU_ANY(one, plan->actions, plan->actions_count,
-                  places_resource(one) && ((event && one != event) ||
+                  places_resource(one) && ((event && one != event) || has_two_partials ||
                                            timer_ms < step->snapshot->now_ms + one->timeout_ms ||
                                            (partial && (one->primitive != partial->primitive ||
-                                                        is_detour(chain, step, one))) ||
+                                                        is_detour(outcome->chain, step, one))) ||
                                            outlasts_move(config, &overrides, one)));
 }
 
@@ -359,9 +375,11 @@ mark_contents(struct search *search, const struct mu_plan_step *step)
 }
 
 struct mu_race
-mu_race_find(struct mu_arena *arena, const struct mu_plan_chain *chain,
-             const struct mu_snapshot *applied, enum mu_race_scores scores)
+mu_race_find(const struct mu_review_outcome *outcome, enum mu_race_scores scores)
 {
+    struct mu_arena *arena = outcome->arena;
+    const struct mu_plan_chain *chain = outcome->chain;
+    const struct mu_snapshot *applied = outcome->applied;
     const struct mu_plan_step *last = &chain->steps[chain->count - 1];
     const struct mu_config *config = chain->steps[0].snapshot->config;
     const struct mu_plan *plan = chain->steps[0].plan;
@@ -373,7 +391,7 @@ mu_race_find(struct mu_arena *arena, const struct mu_plan_chain *chain,
 
     /* The chain has a due retry at its end, but the cluster runs it beside the other actions. */
     race.first = MU_FIND(step, chain->steps, chain->count,
-                         chain->has_due_retry || has_probe || is_interrupted(arena, chain, step) ||
+                         chain->has_due_retry || has_probe || is_interrupted(outcome, step) ||
                              (has_new_scores && is_interrupted_by_score(arena, step)));
     if (!race.first) {
         return race;

@@ -20,7 +20,7 @@
  * Invariant: every other resource has the disruptions of the chain in any order of results. */
 
 #include "model/override.h"
-#include "review/plan_chain.h"
+#include "review/outcome.h"
 
 enum mu_race_scores {
     MU_RACE_SAME_SCORES, /* No agent changes a promotion score, as the chain assumes. */
@@ -33,10 +33,9 @@ struct mu_race {
     bool *is_undecided;               /* Per resource; true only for managed primitives. */
 };
 
-/* Returns the race of 'chain' on 'arena'. If there is one, plans without reasons are made again.
- * 'applied' is that of the outcome, or null. */
-struct mu_race mu_race_find(struct mu_arena *arena, const struct mu_plan_chain *chain,
-                            const struct mu_snapshot *applied, enum mu_race_scores scores);
+/* Returns the race of 'outcome', which must have its chain. If there is a race, plans without
+ * reasons are made again. */
+struct mu_race mu_race_find(const struct mu_review_outcome *outcome, enum mu_race_scores scores);
 
 /* Returns whether 'action', a disruption of a resource in 'step', runs in any order of results. */
 bool mu_race_is_certain(const struct mu_race *race, const struct mu_plan_step *step,
