@@ -380,6 +380,14 @@ mu_client_shutdown(struct mu_core *core)
 }
 
 void
+mu_client_invalidate_shutdown_view(struct mu_core *core)
+{
+    if (core->shutdown_view != 0) {
+        core->shutdown_view = UINT64_MAX;
+    }
+}
+
+void
 mu_client_repeat_shutdown(struct mu_core *core)
 {
     const struct mu_state_node *node;

@@ -139,6 +139,9 @@ void mu_client_shutdown(struct mu_core *core);
 /* Requests the shutdown again after a rejoin, which clears it in the cluster state. */
 void mu_client_repeat_shutdown(struct mu_core *core);
 
+/* Makes the next state count as a rejoin, whatever its view numbers are. */
+void mu_client_invalidate_shutdown_view(struct mu_core *core);
+
 /* Sends a request of this daemon once; it sets the number and the user. */
 void mu_outbox_send_request(struct mu_core *core, enum mu_lane lane, struct mu_request request);
 

@@ -1238,6 +1238,12 @@ is_promise_unknown(const struct mu_core *core)
     return false;
 }
 
+void
+mu_storage_invalidate_promised_view(struct mu_core *core)
+{
+    core->storage.promised_view = 0;
+}
+
 static void
 promised_send(struct mu_core *core)
 {

@@ -114,6 +114,8 @@ void mu_storage_reset(struct mu_core *core);
 /* Stores what must be on disk for the current view. Called after every event
  * while active. */
 void mu_storage_consider(struct mu_core *core);
+/* Allows PROMISED to be sent in the next view, whatever its number is. */
+void mu_storage_invalidate_promised_view(struct mu_core *core);
 void mu_storage_stored(struct mu_core *core,
                        const struct mu_event_stored *event);
 struct mu_instant mu_storage_deadline(const struct mu_core *core);

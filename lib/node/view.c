@@ -61,6 +61,9 @@ state_give_up(struct mu_core *core)
     mu_execution_disown(core);
     mu_jobs_reset_run_tracking(core);
     mu_outbox_forget_results(core);
+    /* The next state can repeat the view numbers of this one, as after a cold start. */
+    mu_client_invalidate_shutdown_view(core);
+    mu_storage_invalidate_promised_view(core);
 }
 
 static void
