@@ -68,7 +68,7 @@ guest_mark_down(struct mu_apply *apply, struct mu_state_node *guest, const char 
 {
     mu_guest_record_fencing(apply, guest, why);
     mu_apply_remote_down(apply, guest, why);
-    guest->attributes_count = 0;
+    mu_remotes_clear_attributes(apply->state, guest);
     guest->remote.retry_ms = 0;
     mu_fence_end(apply, guest->id, true, why);
 }

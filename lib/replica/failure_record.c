@@ -934,7 +934,7 @@ mu_failure_record_reset_attributes(struct mu_apply *apply, struct mu_state_node 
             *mu_vec_add(apply->scratch, &kept) = node->attributes[i];
         }
     }
-    node->attributes_count = 0;
+    mu_remotes_clear_attributes(apply->state, node);
     for (size_t i = 0; i < kept.count; i++) {
         (void)mu_state_set_attribute(apply->state, node, kept.items[i].name, kept.items[i].value);
     }

@@ -148,6 +148,8 @@ enum {
     MU_FEATURE_LEAVING_HOST = 10,
     /* A guest that is given another container keeps the former one until it is down. */
     MU_FEATURE_FORMER_CONTAINER = 10,
+    /* A removed guest that is down keeps the name of its container. */
+    MU_FEATURE_KEPT_CONTAINER = 10,
     /* A shutdown leaves no connection behind, but can leave an unmanaged removed resource. */
     MU_FEATURE_LEFT_BEHIND = 10,
     /* The limits of a clone are read from the clone, as in the scheduler. */

@@ -99,6 +99,18 @@ mu_remotes_find_container(const struct mu_state *state, const struct mu_state_no
                : mu_state_get_attribute(node, MU_REMOTES_CONTAINER);
 }
 
+void
+mu_remotes_clear_attributes(struct mu_state *state, struct mu_state_node *node)
+{
+    const char *container = mu_state_get_attribute(node, MU_REMOTES_CONTAINER);
+
+    node->attributes_count = 0;
+    if (container && node->is_remote && !mu_remotes_find_config(state, node) &&
+        mu_state_level(state) >= MU_FEATURE_KEPT_CONTAINER) {
+        (void)mu_state_set_attribute(state, node, MU_REMOTES_CONTAINER, container);
+    }
+}
+
 bool
 mu_remotes_is_orphaned(const struct mu_state *state, const struct mu_state_node *node)
 {

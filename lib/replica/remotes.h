@@ -60,6 +60,10 @@ const char *mu_remotes_find_container(const struct mu_state *state,
  * container was removed too, the stop of that container empties it. */
 bool mu_remotes_is_orphaned(const struct mu_state *state, const struct mu_state_node *node);
 
+/* Clears the transient attributes of any node. A removed guest keeps MU_REMOTES_CONTAINER: a new
+ * view can make the guest unknown again, and only its container can then prove that it is down. */
+void mu_remotes_clear_attributes(struct mu_state *state, struct mu_state_node *node);
+
 /* Returns the node of the connection resource 'resource', or null if it is no connection. */
 const struct mu_state_node *mu_remotes_find_by_connection(const struct mu_state *state,
                                                           const char *resource);
