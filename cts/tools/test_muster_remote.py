@@ -133,6 +133,12 @@ class Remote(OnFile):
         self.assertIn("remote-addr has no effect without remote-node", said)
         self.assertNotIn("not configured", said)
 
+    def test_a_group_as_container_is_a_warning(self):
+        self.load(f"primitive vm {DUMMY} {MONITOR}\ngroup g vm\n"
+                  f"primitive guest {REMOTE} meta container=g\n")
+        self.assertIn('warning: resource "guest": container "g" is not a primitive',
+                      self.run_tool("verify").stderr)
+
     def test_renaming_a_connection_warns_about_its_key(self):
         self.load(f"primitive w1 {REMOTE}\nprimitive s {DUMMY} {MONITOR}\n")
         self.assertIn("join it again", self.run_tool("configure", "rename", "w1", "w2").stderr)

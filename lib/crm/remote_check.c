@@ -113,6 +113,21 @@ connection_check(const struct mu_config_resource *connection, struct mu_report *
     }
 }
 
+/* The configuration does not show which part of a group, clone or bundle runs the guest. */
+static void
+container_check(const struct mu_config *config, const struct mu_config_resource *connection,
+                struct mu_report *report)
+{
+    if (connection->container != MU_CONFIG_NONE &&
+        config->resources[connection->container].kind != MU_RESOURCE_PRIMITIVE) {
+        mu_report_warning(report, NULL, connection->id,
+                          "resource \"%.80s\": container \"%.80s\" is not a primitive, so a lost "
+                          "guest stays unclean unless a fence device can fence it; specify the "
+                          "primitive that runs the guest",
+                          connection->id, config->resources[connection->container].id);
+    }
+}
+
 /* A reader's warning covers every other reason for which a guest node is not made. */
 static void
 guest_check(const struct mu_config_resource *resource, struct mu_report *report)
@@ -215,6 +230,7 @@ mu_remote_check(const struct mu_config *config, struct mu_report *report)
         }
         if (mu_config_is_connection(resource->provider, resource->type)) {
             connection_check(resource, report);
+            container_check(config, resource, report);
         }
         if (resource->bundle) {
             port_check(resource->id, "control-port", resource->bundle->control_port, report);
