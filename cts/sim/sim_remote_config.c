@@ -91,7 +91,7 @@ shape_make(struct mu_sim *sim, uint32_t services_count, uint32_t guests_count)
                                      MU_SIM_REMOTE_FIRST + sim->options.remotes_count + GUESTS_MAX +
                                          REPLICAS_COUNT);
     remotes->services = mu_arena_new(arena, struct mu_sim_service,
-                                     services_count + GUESTS_MAX + REPLICAS_COUNT + 2);
+                                     services_count + GUESTS_MAX + 2 * REPLICAS_COUNT + 2);
     for (uint32_t i = 0; i < services_count; i++) {
         service_add(sim, mu_text_make(arena, "s%u", i), 1)->is_plain = true;
     }
@@ -142,6 +142,9 @@ mu_sim_remote_init_calm(struct mu_sim *sim)
     mu_prng_init(&sim->remotes.prng, 0);
     sim->remotes.has_bundle = true;
     shape_make(sim, 3, 1);
+    for (uint32_t i = 0; i < REPLICAS_COUNT; i++) {
+        (void)service_add(sim, mu_text_make(&sim->world.arena, "inner:%u", i), 1);
+    }
     machines_begin(sim);
 }
 

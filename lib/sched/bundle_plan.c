@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/bundle_plan.h"
 
+#include "base/text.h"
 #include "sched/action.h"
 #include "sched/bundle.h"
 #include "sched/change.h"
@@ -10,6 +11,7 @@
 #include "sched/instance.h"
 #include "sched/order.h"
 #include "sched/place.h"
+#include "sched/recurring.h"
 #include "sched/score.h"
 
 /* A container on a remote node is reached from the member that reaches that node. */
@@ -33,6 +35,15 @@ connection_assign(struct mu_sched *sched, const struct mu_sched_replica *replica
     }
 }
 
+/* Such an instance is stopped, and starts under its new name once its history is deleted. */
+static bool
+has_former_name(const struct mu_sched *sched, const struct mu_sched_resource *instance)
+{
+    const char *primitive = sched->config->resources[instance->config].id;
+
+    return !mu_text_equal(instance->name, instance->is_unique ? instance->id : primitive);
+}
+
 /* Only its own failures, or a block of all instances, keep an instance from its node: where it runs
  * is its container's business. */
 static void
@@ -47,8 +58,10 @@ instance_assign(struct mu_sched *sched, const struct mu_sched_replica *replica)
             mu_score_set(sched, instance, i, -MU_SCORE_INFINITY, &own);
         }
     }
-    if (replica->node != MU_STATE_NONE && !instance->traits->is_start_blocked &&
-        !mu_failure_is_at_threshold(sched, instance, replica->node)) {
+    if (has_former_name(sched, instance)) {
+        mu_score_ban(sched, instance, &(struct mu_plan_reason){.kind = MU_REASON_REMOVED});
+    } else if (replica->node != MU_STATE_NONE && !instance->traits->is_start_blocked &&
+               !mu_failure_is_at_threshold(sched, instance, replica->node)) {
         mu_score_set(sched, instance, replica->node, MU_SCORE_INFINITY, &own);
     }
     instance->parent->is_assigning = true;
@@ -148,6 +161,11 @@ mu_bundle_plan_create_actions(struct mu_sched *sched, struct mu_sched_resource *
             MU_SCORE_INFINITY;
     }
     for (uint32_t i = 0; i < bundle->children_count; i++) {
+        struct mu_sched_resource *instance = bundle->replicas[i].instance;
+
+        if (instance && instance->running_on.count == 0 && has_former_name(sched, instance)) {
+            mu_recurring_delete_history(sched, instance, bundle->replicas[i].node, true);
+        }
         if (bundle->replicas[i].connection) {
             connection_probes_order(sched, &bundle->replicas[i]);
         }

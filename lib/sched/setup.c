@@ -20,6 +20,7 @@
 #include "sched/assign.h"
 #include "sched/bundle.h"
 #include "sched/explain.h"
+#include "sched/history.h"
 #include "sched/score.h"
 
 static void
@@ -1080,6 +1081,20 @@ anonymous_find(struct mu_sched *sched, uint32_t node,
     return found;
 }
 
+/* A change of replicas-per-host adds or removes the number in the name of 'instance'. It keeps the
+ * name that its agent knows until it has stopped; see bundle_plan.c. If the node has records under
+ * both names, the former one is that of a removed resource. */
+static struct mu_sched_resource *
+former_name_adopt(struct mu_sched_resource *instance, const struct mu_status_node *node,
+                  const char *name)
+{
+    if (strcmp(instance->name, name) != 0 && mu_history_find(node, instance->name)) {
+        return NULL;
+    }
+    instance->name = instance->known_as = name;
+    return instance;
+}
+
 struct mu_sched_resource *
 mu_setup_find_known(struct mu_sched *sched, uint32_t node,
                     const struct mu_status_resource *known, uint32_t at)
@@ -1089,10 +1104,15 @@ mu_setup_find_known(struct mu_sched *sched, uint32_t node,
     struct mu_sched_resource *clone;
     uint32_t config;
 
-    if (replica && replica->instance && !replica->instance->is_unique &&
+    if (replica && replica->instance &&
         config_find(sched, known->id) == replica->instance->config) {
-        replica->instance->known_as = known->id;
-        return replica->instance;
+        if (sched->nodes[node].is_live && !(sched->flags & MU_SCHED_BARE)) {
+            return former_name_adopt(replica->instance, sched->nodes[node].status, known->id);
+        }
+        if (!replica->instance->is_unique) {
+            replica->instance->known_as = known->id;
+            return replica->instance;
+        }
     }
     if (resource && resource->kind != MU_RESOURCE_PRIMITIVE) {
         return NULL;
