@@ -117,8 +117,11 @@ attempt_abort(struct mu_core *core, struct mu_core_link *link, const char *reaso
 static const struct mu_config *
 config_find(struct mu_core *core, const struct mu_state_node *node)
 {
+    static const struct mu_agent_spec agent = {
+        .class_name = "ocf", .provider = "pacemaker", .type = "remote"};
+
     return mu_remotes_is_orphaned(&core->state, node)
-               ? mu_removed_read_config(&core->scratch, &core->state, node->name, NULL)
+               ? mu_removed_read_config(&core->scratch, &core->state, node->name, &agent)
                : core->state.config;
 }
 

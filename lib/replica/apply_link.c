@@ -770,7 +770,7 @@ static bool
 is_connection_abandoned(const struct mu_state *state, const struct mu_state_node *node)
 {
     /* A planned start can be that of a service which has taken the connection's ID. */
-    const bool is_replaced = !mu_remotes_find_config(state, node) &&
+    const bool is_replaced = !mu_remotes_find_by_connection(state, node->name) &&
                              mu_state_find_primitive(state->config, node->name) != MU_CONFIG_NONE &&
                              mu_state_level(state) >= MU_FEATURE_REPLACED_CONNECTION;
 

@@ -111,14 +111,27 @@ mu_remotes_clear_attributes(struct mu_state *state, struct mu_state_node *node)
     }
 }
 
+/* A service that takes the ID of the connection gets it only when 'node' is empty or lost. */
+static bool
+is_connection_removed(const struct mu_state *state, const struct mu_state_node *node)
+{
+    const uint32_t index = mu_config_find_primitive(state->config, node->name);
+    const struct mu_config_resource *resource =
+        index != MU_CONFIG_NONE ? &state->config->resources[index] : NULL;
+
+    return !resource ||
+           (!mu_config_is_connection(resource->provider, resource->type) &&
+            node->state != MU_NODE_STATE_DOWN && node->state != MU_NODE_STATE_UNCLEAN &&
+            mu_state_level(state) >= MU_FEATURE_REPLACED_CONNECTION);
+}
+
 bool
 mu_remotes_is_orphaned(const struct mu_state *state, const struct mu_state_node *node)
 {
     const char *container;
 
     if (!node->is_remote || node->remote.kind == MU_REMOTE_KIND_BUNDLE || !state->config ||
-        mu_config_find_primitive(state->config, node->name) != MU_CONFIG_NONE ||
-        mu_state_level(state) < MU_FEATURE_RECONNECT) {
+        !is_connection_removed(state, node) || mu_state_level(state) < MU_FEATURE_RECONNECT) {
         return false;
     }
     container = mu_remotes_find_container(state, node);
@@ -131,15 +144,17 @@ mu_remotes_find_by_connection(const struct mu_state *state, const char *resource
     const struct mu_config *config = state->config;
     uint32_t index = config && state->remotes_count > 0 ? mu_config_find_primitive(config, resource)
                                                         : MU_CONFIG_NONE;
+    const bool is_configured =
+        index != MU_CONFIG_NONE && config->resources[index].remote_node != MU_CONFIG_NONE;
     const struct mu_state_node *node;
 
-    if (index == MU_CONFIG_NONE && state->remotes_count > 0 && state->removed_count > 0) {
+    if (!is_configured && state->remotes_count > 0 && state->removed_count > 0) {
         node = mu_state_find_node(state, mu_state_remote_id(resource));
         return node && strcmp(node->name, resource) == 0 && mu_remotes_is_orphaned(state, node)
                    ? node
                    : NULL;
     }
-    if (index == MU_CONFIG_NONE || config->resources[index].remote_node == MU_CONFIG_NONE) {
+    if (!is_configured) {
         return NULL;
     }
     node = mu_state_find_node(

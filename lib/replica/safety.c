@@ -796,7 +796,8 @@ start_is_safe(const struct mu_state *state,
     if (strcmp(action->agent.class_name, "stonith") == 0) {
         return true; /* Only a registration; several do no harm. */
     }
-    if (mu_remotes_find_by_connection(state, action->op.resource)) {
+    if (mu_remotes_find_by_connection(state, action->op.resource) &&
+        mu_remotes_is_connection(state, &action->agent)) {
         return true; /* The remote node itself cuts off the former executor. */
     }
     if (mu_unproven_find_block(state, 0, action->op.resource)) {

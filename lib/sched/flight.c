@@ -59,6 +59,9 @@ resource_of(struct mu_sched *sched, const struct mu_status_flight *flight,
             uint32_t node)
 {
     struct mu_status_resource known = {.id = flight->op.resource};
+    const uint32_t remote = sched->has_removed && !sched->nodes[node].is_remote
+                                ? mu_state_find_node(sched, known.id)
+                                : MU_STATE_NONE;
     struct mu_sched_resource *found;
 
     /* The instance that the flight was counted for, if there is one. */
@@ -69,6 +72,10 @@ resource_of(struct mu_sched *sched, const struct mu_status_flight *flight,
         if (strcmp(resource->name, flight->op.resource) == 0) {
             return resource;
         }
+    }
+    /* A service might have taken the ID of a removed connection. */
+    if (remote != MU_STATE_NONE && sched->nodes[remote].connection) {
+        return sched->nodes[remote].connection;
     }
     found = mu_setup_find_known(sched, node, &known, MU_STATE_NONE);
     return found ? inactive_instance_find(found, flight) : NULL;

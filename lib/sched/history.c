@@ -1247,6 +1247,25 @@ retried_stop_clear(struct mu_history *history)
     }
 }
 
+/* The record of a connection stays with its node until that is empty or lost, even if a service has
+ * taken the ID. Returns null for the first record of a removed resource. */
+static struct mu_sched_resource *
+record_owner_find(struct mu_sched *sched, uint32_t node, uint32_t at)
+{
+    const struct mu_status_resource *known = &sched->nodes[node].status->resources[at];
+    const uint32_t index =
+        sched->has_remote && mu_config_is_connection(known->provider, known->type)
+            ? mu_state_find_node(sched, known->id)
+            : MU_STATE_NONE;
+    const struct mu_sched_node *remote = index != MU_STATE_NONE ? &sched->nodes[index] : NULL;
+
+    if (remote && remote->is_live &&
+        (remote->status->remote_state == MU_REMOTE_STATE_ONLINE || remote->status->is_orphaned)) {
+        return remote->connection;
+    }
+    return mu_setup_find_known(sched, node, known, at);
+}
+
 static void
 resource_replay(struct mu_sched *sched, uint32_t node, uint32_t at)
 {
@@ -1258,7 +1277,7 @@ resource_replay(struct mu_sched *sched, uint32_t node, uint32_t at)
     if (known->ops_count == 0 && known->shutdown_lock_ms == 0) {
         return;
     }
-    history.resource = mu_setup_find_known(sched, node, known, at);
+    history.resource = record_owner_find(sched, node, at);
     if (!history.resource) {
         if (known->ops_count == 0 || is_left_alone(sched, known)) {
             return;

@@ -5,7 +5,9 @@
 #include "sched/action.h"
 #include "sched/bundle.h"
 #include "sched/explain.h"
+#include "sched/history.h"
 #include "sched/node_state.h"
+#include "sched/score.h"
 #include "sched/setup.h"
 
 static void
@@ -336,6 +338,28 @@ must_leave_container(const struct mu_sched *sched, const struct mu_sched_node *n
            !MU_ANY(one, node->running.items, node->running.count, !(*one)->is_managed);
 }
 
+/* A member has one history for each ID. So a service that has taken the ID of the removed
+ * 'connection' is neither probed on a member nor started while the connection is needed. */
+static void
+successor_defer(struct mu_sched *sched, const struct mu_sched_resource *connection)
+{
+    const uint32_t config = mu_config_find_primitive(sched->config, connection->id);
+
+    for (size_t i = 0; config != MU_CONFIG_NONE && i < sched->resources.count; i++) {
+        struct mu_sched_resource *service = sched->resources.items[i];
+
+        if (service->config != config) {
+            continue;
+        }
+        mu_score_ban(sched, service, &(struct mu_plan_reason){.kind = MU_REASON_LEAVING});
+        for (uint32_t node = 0; node < sched->nodes_count; node++) {
+            if (!sched->nodes[node].is_remote) {
+                mu_history_add_known(service, node);
+            }
+        }
+    }
+}
+
 static void
 node_state_finalize(struct mu_sched *sched, struct mu_sched_node *node)
 {
@@ -352,6 +376,9 @@ node_state_finalize(struct mu_sched *sched, struct mu_sched_node *node)
     }
     if (connection && node->is_live) {
         live_connection_finalize(node);
+    }
+    if (connection && node->is_live && connection->is_removed) {
+        successor_defer(sched, connection);
     }
     node->was_online = node->is_online;
     node->was_unclean = node->is_unclean;
