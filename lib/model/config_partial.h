@@ -14,7 +14,8 @@ MU_NODISCARD int mu_config_partial_read(struct mu_arena *arena, const struct mu_
                                         const struct mu_config **ret_config, struct mu_errbuf *err);
 
 /* Removes from 'doc' what is evaluated or expanded, such as rules, references, operations and most
- * meta attributes. Properties with their rules, plain parameters and node attributes remain. */
+ * meta attributes. Plain parameters, node attributes, and the properties with all that they refer
+ * to remain. */
 void mu_config_partial_strip(struct mu_doc *doc);
 
 #endif /* MU_MODEL_CONFIG_PARTIAL_H */
