@@ -61,23 +61,32 @@ is_arriving(const struct mu_state *state, const struct mu_state_node *node,
     return mu_evidence_is_migration_target(state, node, resource, own);
 }
 
+/* Disregards the operations that are pending on 'node'. */
 static enum mu_hold
-hold_find(const struct mu_state *state, const struct mu_state_node *node, const char *resource,
-          bool may_arrive)
+recorded_hold_find(const struct mu_state *state, const struct mu_state_node *node,
+                   const char *resource, bool may_arrive)
 {
     const struct mu_state_history *row = mu_evidence_find_last_op(state, node->id, resource);
-    const struct mu_pending_op *flight = NULL;
 
     if (may_arrive && is_arriving(state, node, resource, row)) {
         return MU_HOLD_YES;
     }
+    return row ? mu_evidence_get_activity(state, row) : MU_HOLD_UNKNOWN;
+}
+
+static enum mu_hold
+hold_find(const struct mu_state *state, const struct mu_state_node *node, const char *resource,
+          bool may_arrive)
+{
+    const struct mu_pending_op *flight = NULL;
+
     while ((flight = mu_state_next_pending_op(state, node, flight))) {
         if ((flight->task != MU_TASK_MONITOR || mu_former_agent_is_probe(state, flight)) &&
             strcmp(flight->op.resource, resource) == 0) {
             return MU_HOLD_YES;
         }
     }
-    return row ? mu_evidence_get_activity(state, row) : MU_HOLD_UNKNOWN;
+    return recorded_hold_find(state, node, resource, may_arrive);
 }
 
 enum mu_hold
@@ -373,7 +382,6 @@ has_quorum_for(const struct mu_state *state,
                const struct mu_state_action *action)
 {
     const struct mu_state_node *node;
-    const struct mu_state_history *row;
 
     if (state->is_quorate || mu_safety_is_provisional(state)) {
         return true;
@@ -392,9 +400,7 @@ has_quorum_for(const struct mu_state *state,
         }
         /* Recovery in place of what was here already. The pending operation does not count. */
         node = mu_state_find_node(state, action->node_id);
-        row = node ? mu_evidence_find_last_op(state, node->id, action->op.resource) : NULL;
-        return node && (is_arriving(state, node, action->op.resource, row) ||
-                        (row && mu_evidence_get_activity(state, row) == MU_HOLD_YES));
+        return node && recorded_hold_find(state, node, action->op.resource, true) == MU_HOLD_YES;
     case MU_QUORUM_STOP:
     case MU_QUORUM_DEMOTE:
     case MU_QUORUM_FENCE:
