@@ -344,7 +344,9 @@ struct mu_state_removed {
 struct mu_state_new_agent {
     uint64_t key;     /* A digest of the primitive's id and the agent's name. */
     int64_t store_ms; /* Cluster time from which the disks keep it; 0: they do. */
-    uint32_t promoted_id; /* The node where it has started and promoted, or 0. Not on disk. */
+    uint32_t *promoted_ids; /* The nodes where it has started and promoted. Not on disk. */
+    uint32_t promoted_count;
+    uint32_t promoted_capacity;
 };
 
 /* A stop that has failed. */

@@ -595,6 +595,13 @@ visit_additions_0_4(struct mu_archive *archive, struct mu_state *state, bool is_
     }
 }
 
+static void
+visit_promotions(struct mu_archive *archive, struct mu_state_new_agent *agent)
+{
+    MU_ARCHIVE_ROWS(archive, agent->promoted_ids, agent->promoted_count, agent->promoted_capacity,
+                    mu_archive_u32);
+}
+
 /* Others get what all members speak; 'is_own' is all there is. */
 static void
 visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
@@ -645,7 +652,7 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_UNPROVEN)) {
         mu_unproven_visit(archive, &state->unproven);
         for (uint32_t i = 0; i < state->unproven.agents_count; i++) {
-            mu_archive_u32(archive, &state->unproven.agents[i].promoted_id);
+            visit_promotions(archive, &state->unproven.agents[i]);
         }
     }
     if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_PAUSE)) {

@@ -474,16 +474,24 @@ proof_reconsider(struct mu_apply *apply, const struct mu_state_history *entry)
     }
 }
 
+static bool
+was_promoted_on(const struct mu_state_new_agent *agent, uint32_t node_id)
+{
+    return MU_ANY(id, agent->promoted_ids, agent->promoted_count, *id == node_id);
+}
+
 /* A probe replaces the node's history, so what it finds was not started by this agent. */
 static void
-promotion_track(const struct mu_state *state, struct mu_state_new_agent *agent,
+promotion_track(struct mu_state *state, struct mu_state_new_agent *agent,
                 const struct mu_state_history *entry)
 {
-    if (mu_text_equal(entry->op.name, "promote") && follows_good_start(state, entry, false)) {
-        agent->promoted_id = entry->node_id;
-    } else if (agent->promoted_id == entry->node_id && entry->op.interval_ms == 0 &&
-               mu_text_equal(entry->op.name, "monitor")) {
-        agent->promoted_id = 0;
+    if (mu_text_equal(entry->op.name, "promote") && follows_good_start(state, entry, false) &&
+        !was_promoted_on(agent, entry->node_id)) {
+        MU_ROWS_ROOM(state->arena, agent->promoted_ids, agent->promoted_count,
+                     agent->promoted_capacity);
+        agent->promoted_ids[agent->promoted_count++] = entry->node_id;
+    } else if (entry->op.interval_ms == 0 && mu_text_equal(entry->op.name, "monitor")) {
+        MU_KEEP_IF(id, agent->promoted_ids, agent->promoted_count, *id != entry->node_id);
     }
 }
 
@@ -508,7 +516,7 @@ mu_unproven_on_result(struct mu_apply *apply, struct mu_state_history *entry)
         promotion_track(state, agent, entry);
     }
     if (!agent || !is_failed_stop(entry) ||
-        follows_good_start(state, entry, agent->promoted_id == entry->node_id) ||
+        follows_good_start(state, entry, was_promoted_on(agent, entry->node_id)) ||
         follows_long_run(state, entry)) {
         return;
     }
