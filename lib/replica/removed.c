@@ -390,8 +390,22 @@ instances_count(const struct mu_state *state, const struct mu_config *config, ui
 }
 
 /* Each row can cost a stop on every node, and the removal of an oversized clone must stay cheap.
- * Further instances are stopped where the history shows them. */
+ * Further instances are listed only if the history shows that they are in use. */
 enum { LISTED_INSTANCES_MAX = 32 };
+
+static bool
+is_recorded_active(const struct mu_state *state, const char *id)
+{
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_history *row =
+            mu_evidence_find_last_op(state, state->nodes[i].id, id);
+
+        if (row && mu_evidence_get_activity(state, row) == MU_HOLD_YES) {
+            return true;
+        }
+    }
+    return false;
+}
 
 struct mu_removed
 mu_removed_list_instances(struct mu_arena *arena, const struct mu_state *state,
@@ -410,9 +424,11 @@ mu_removed_list_instances(struct mu_arena *arena, const struct mu_state *state,
         if (count < 0) {
             *mu_vec_add(arena, &list) = row;
         }
-        for (int32_t number = 0; number < count && number < LISTED_INSTANCES_MAX; number++) {
+        for (int32_t number = 0; number < count; number++) {
             row.resource = mu_text_make(arena, "%s:%d", id, (int)number);
-            *mu_vec_add(arena, &list) = row;
+            if (number < LISTED_INSTANCES_MAX || is_recorded_active(state, row.resource)) {
+                *mu_vec_add(arena, &list) = row;
+            }
         }
     }
     return (struct mu_removed){list.items, (uint32_t)list.count};

@@ -29,7 +29,7 @@ struct mu_removed mu_removed_list_primitives(struct mu_arena *arena, const struc
                                              bool has_implied);
 
 /* Returns the 'primitives' of 'config' under the names of their histories: a primitive in a
- * globally unique clone has one row for each of its first instances. */
+ * globally unique clone has one row for each of its first instances, and for each active one. */
 struct mu_removed mu_removed_list_instances(struct mu_arena *arena, const struct mu_state *state,
                                             const struct mu_config *config,
                                             struct mu_removed primitives);
