@@ -751,7 +751,7 @@ is_removed_guest(const struct mu_state *state, const struct mu_state_node *node)
     const char *container = mu_remotes_find_container(state, node);
 
     return node->state == MU_NODE_STATE_UNKNOWN && container &&
-           mu_state_find_resource(state->config, container) == MU_CONFIG_NONE;
+           mu_state_resolve_id(state, container) == MU_CONFIG_NONE;
 }
 
 /* The plan connects a guest only after it has restarted the container, and that waits for an

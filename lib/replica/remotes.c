@@ -135,7 +135,7 @@ mu_remotes_is_orphaned(const struct mu_state *state, const struct mu_state_node 
         return false;
     }
     container = mu_remotes_find_container(state, node);
-    return !container || mu_state_find_resource(state->config, container) != MU_CONFIG_NONE;
+    return !container || mu_state_resolve_id(state, container) != MU_CONFIG_NONE;
 }
 
 const struct mu_state_node *
@@ -243,7 +243,7 @@ static bool
 is_stopped_by_quorum_policy(const struct mu_state *state, const struct mu_state_node *guest)
 {
     const struct mu_config *config = state->config;
-    uint32_t container = mu_state_find_resource(config, mu_remotes_find_container(state, guest));
+    uint32_t container = mu_state_resolve_id(state, mu_remotes_find_container(state, guest));
     const char *needs;
 
     if (state->is_quorate || container == MU_CONFIG_NONE ||

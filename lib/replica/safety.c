@@ -170,7 +170,7 @@ subject_make(const struct mu_state *state, const char *resource)
 {
     struct subject subject = {.resource = resource,
                               .inactive = mu_state_find_inactive(state, resource),
-                              .primitive = mu_state_find_resource(state->config, resource)};
+                              .primitive = mu_state_resolve_id(state, resource)};
 
     subject.is_probed_everywhere = mu_safety_is_probed_everywhere(state->config, subject.primitive);
     subject.is_probed_in_part = !subject.is_probed_everywhere &&

@@ -1044,6 +1044,20 @@ mu_state_find_primitive(const struct mu_config *config, const char *resource)
 }
 
 uint32_t
+mu_state_resolve_id(const struct mu_state *state, const char *id)
+{
+    const uint32_t index = mu_state_find_resource(state->config, id);
+
+    if (index == MU_CONFIG_NONE || state->config->resources[index].kind == MU_RESOURCE_PRIMITIVE ||
+        state->config->resources[index].guest_node != MU_CONFIG_NONE) {
+        return index;
+    }
+    return MU_ANY(one, state->removed, state->removed_count, mu_text_equal(one->resource, id))
+               ? MU_CONFIG_NONE
+               : index;
+}
+
+uint32_t
 mu_state_level(const struct mu_state *state)
 {
     uint32_t level = UINT32_MAX;

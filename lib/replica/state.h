@@ -812,6 +812,10 @@ uint32_t mu_state_find_primitive(const struct mu_config *config, const char *res
 /* The same for a resource of any kind, such as a group with the ID of a removed primitive. */
 uint32_t mu_state_find_resource(const struct mu_config *config, const char *resource);
 
+/* The same for an ID from the history, or that of a guest's container, which can be a group. A
+ * group does not stand for a removed primitive with its ID, unless a connection names the group. */
+uint32_t mu_state_resolve_id(const struct mu_state *state, const char *id);
+
 /* Returns the node called 'name', or null. */
 const struct mu_state_node *
 mu_state_find_node_by_name(const struct mu_state *state, const char *name);

@@ -179,7 +179,7 @@ former_container(const struct mu_state *state, const struct mu_state_history *ro
             : NULL;
     const char *container = node ? mu_remotes_find_container(state, node) : NULL;
 
-    return container && mu_state_find_resource(state->config, container) == MU_CONFIG_NONE
+    return container && mu_state_resolve_id(state, container) == MU_CONFIG_NONE
                ? container
                : NULL;
 }
