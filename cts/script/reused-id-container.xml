@@ -10,6 +10,9 @@
       <meta_attributes id="fmeta"/>
     </primitive>
     <group id="vm1">
+      <meta_attributes id="gmeta">
+        <nvpair id="g-is-managed" name="is-managed" value="false"/>
+      </meta_attributes>
       <primitive id="s1" class="ocf" provider="sim" type="Work"/>
     </group>
     <primitive id="s0" class="ocf" provider="sim" type="Work"/>

@@ -1026,8 +1026,7 @@ is_maintenance_mode(const struct mu_state *state)
 bool
 mu_safety_is_managed(const struct mu_state *state, const char *resource)
 {
-    const struct mu_config *config = state->config;
-    uint32_t primitive = mu_state_find_resource(config, resource);
+    uint32_t primitive = mu_state_resolve_id(state, resource);
     const char *value = meta_of(state, primitive, "is-managed");
     const char *maintenance = meta_of(state, primitive, "maintenance");
     const bool is_exempt = maintenance && mu_state_level(state) < MU_FEATURE_MAINTENANCE_MODE;
