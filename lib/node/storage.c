@@ -411,6 +411,14 @@ have_jobs_forked(struct mu_core *core, struct mu_jobs *stored)
     return mu_job_lost_has_fork(stored, &state->jobs);
 }
 
+/* A view with an older member downgrades the job table without a batch. Later batches would have
+ * other results if a cold start replayed them on the stored table. */
+void
+mu_storage_on_view(struct mu_core *core)
+{
+    core->storage.is_record_due |= mu_state_level(&core->state) < core->feature_level;
+}
+
 void
 mu_storage_compare(struct mu_core *core)
 {
@@ -421,7 +429,7 @@ mu_storage_compare(struct mu_core *core)
         own != 0 || theirs != 0 || core->storage.promised_count < mu_state_majority(&core->state);
     struct record record = {0};
 
-    /* Beside 0.2, release 0.3 changed the job table without a batch; this disk might lack it. */
+    /* This disk might have missed a downgrade; see mu_storage_on_view(). */
     core->storage.is_record_due |= core->state.jobs.decided > 0;
     if (!may_have_forked || core->storage.record.bytes.size == 0 ||
         !mu_body_decode(&core->scratch, core->storage.record.bytes, record_visit, &record)) {

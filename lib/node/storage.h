@@ -107,6 +107,8 @@ void mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply,
 const struct mu_config *mu_storage_load_superseded(struct mu_core *core);
 /* Sets hello->live_nodes from the record beside the promise. */
 void mu_storage_list_live_nodes(struct mu_core *core, struct mu_body_hello *hello);
+/* Called after each view has been applied. */
+void mu_storage_on_view(struct mu_core *core);
 /* Compares the disk with a state that was just received. */
 void mu_storage_compare(struct mu_core *core);
 /* Discards the result of that comparison: the state is replaced. */

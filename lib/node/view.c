@@ -754,6 +754,7 @@ view_enter(struct mu_core *core, const struct mu_body_view *view)
     core->is_changed = true;
     mu_execution_invalidate(core);
     mu_apply_view(&apply, view);
+    mu_storage_on_view(core);
     if (view->is_cold) {
         mu_storage_restore_down(core, &apply, superseded);
     }
