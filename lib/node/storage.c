@@ -586,12 +586,24 @@ mu_storage_load_superseded(struct mu_core *core)
     return reported ? reported : stored;
 }
 
+/* The locks are stored apart from the configuration and the nodelist, so they can outlive their
+ * resource or node. No command could end such a lock, and it would apply again if the name were
+ * reused. */
+static void
+orphaned_locks_drop(struct mu_state *state)
+{
+    mu_state_forget_locks(state);
+    MU_KEEP_IF(lock, state->locks, state->locks_count,
+               mu_state_find_node(state, lock->node_id) != NULL);
+}
+
 void
 mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply,
                         const struct mu_config *superseded)
 {
     const struct kept *kept = kept_read(core, &core->scratch);
 
+    orphaned_locks_drop(&core->state);
     if (kept && is_promise_newest(core)) {
         mu_machine_id_restore_lost(&core->state, kept->lost);
         voters_restore(core, apply, *kept);

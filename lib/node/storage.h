@@ -98,7 +98,8 @@ struct mu_span mu_storage_encode_tickets(struct mu_core *core, struct mu_arena *
 /* Returns whether this disk records the sender of 'hello' as lost on another machine. */
 bool mu_storage_is_substitute(struct mu_core *core, const struct mu_core_hello *hello);
 /* After the first view of a cold start: marks the absent nodes as down, if this disk says
- * so of all of them and they are in the ring; and the remote nodes that were down. */
+ * so of all of them and they are in the ring; and the remote nodes that were down.
+ * Drops the shutdown locks of nodes and resources that no longer exist. */
 void mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply,
                              const struct mu_config *superseded);
 /* A cold start can replace the state of a minority that has regained quorum, and has started
