@@ -208,6 +208,7 @@ mu_check_state_step(struct mu_sim *sim, uint32_t node)
         compare_digest(sim, node, state);
     }
     if (state->is_complete && state->is_quorate) {
+        mu_sim_survivor_note_complete_view(sim, state);
         check_acked(sim, node, state);
         mu_check_revisions(sim, node, state);
     }

@@ -109,6 +109,48 @@ mu_sim_survivor_note_confirmation(struct mu_sim *sim, const struct mu_state *sta
     }
 }
 
+/* Returns whether a node of the newest complete view has fenced this boot of 'target' by lease. */
+static bool
+has_outlived_lease(const struct mu_sim *sim, uint32_t target)
+{
+    for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
+        const struct mu_sim_lease_request *request = &sim->lease.requests[node][target];
+
+        if ((sim->survivor.complete.mask >> node & 1) && request->is_proven &&
+            request->boots_count == sim->nodes[target].boots_count) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void
+mu_sim_survivor_note_complete_view(struct mu_sim *sim, const struct mu_state *state)
+{
+    struct mu_sim_survivor *self = &sim->survivor;
+    bool has_outlived = false;
+    uint32_t mask = 0;
+
+    for (uint32_t i = 0; i < state->members_count; i++) {
+        mask |= 1U << state->members[i].node_id;
+        has_outlived |= has_outlived_lease(sim, state->members[i].node_id);
+    }
+    if (has_outlived && !self->is_forced && (mask & self->complete.mask) == 0 &&
+        2 * state->members_count == mu_state_count_voters(state) &&
+        mu_state_sequence(state) < self->complete.sequence &&
+        MU_ANY(node, state->nodes, state->nodes_count,
+               mu_state_is_voter(node) && node->was_fenced)) {
+        mu_sim_story_tell(sim, 0, "an outdated half continues without the other half's changes");
+        mu_sim_survivor_fork(sim);
+    }
+    if (state->epoch >= self->complete.epoch &&
+        mu_state_sequence(state) >= self->complete.sequence) {
+        self->complete.mask = mask;
+        self->complete.epoch = state->epoch;
+        self->complete.sequence = mu_state_sequence(state);
+    }
+}
+
 static bool
 is_waiting_for_others(const struct mu_sim *sim)
 {

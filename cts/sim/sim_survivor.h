@@ -41,6 +41,11 @@ struct mu_sim_survivor {
     bool has_restart; /* A daemon was upgraded after the loss, which can end a forced start. */
     bool is_over;     /* All nodes are back. */
     int64_t asked_us; /* When the operator gave the last command. */
+    struct {
+        uint32_t mask;
+        uint64_t epoch;
+        uint64_t sequence;
+    } complete; /* The members and the progress of the newest view that could commit. */
 };
 
 /* Takes the power of all nodes but one, before the remaining faults are healed.
@@ -53,6 +58,10 @@ void mu_sim_survivor_fork(struct mu_sim *sim);
 
 /* The same holds if the operator has confirmed to an outdated half that the other half is off. */
 void mu_sim_survivor_note_confirmation(struct mu_sim *sim, const struct mu_state *state);
+
+/* It also holds if an idle half has outlived its lease, and then fences the half that has continued
+ * without it; see "Half of the nodes" in doc/limits.md. 'state' is complete and quorate. */
+void mu_sim_survivor_note_complete_view(struct mu_sim *sim, const struct mu_state *state);
 
 /* Checks F2's revision log. All nodes must have returned since the fork. */
 void mu_sim_survivor_check_kept(struct mu_sim *sim, const struct mu_state *state);
