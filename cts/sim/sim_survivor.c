@@ -67,8 +67,8 @@ reopen_unstored_rejections(struct mu_sim *sim)
     for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {
         const struct mu_core *core = sim->nodes[node].core;
 
-        if (core && core->storage.promised_epoch < oldest_epoch) {
-            oldest_epoch = core->storage.promised_epoch;
+        if (core && core->storage.covered_rank < oldest_epoch) {
+            oldest_epoch = core->storage.covered_rank;
         }
     }
     for (uint32_t i = 0; i < sim->clients.requests_count; i++) {

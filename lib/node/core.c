@@ -615,6 +615,9 @@ outcome_settle(struct mu_core *core, const struct mu_outcome *outcome)
     case MU_OUTCOME_LINK:
         mu_links_reconcile(core, outcome->node_id);
         break;
+    case MU_OUTCOME_RESERVED:
+        mu_reservation_add(&core->storage.reservation, outcome->index, outcome->node_id);
+        break;
     case MU_OUTCOME_TRACE:
         effect = mu_core_add(core, MU_EFFECT_TRACE);
         effect->trace = outcome->trace;

@@ -372,7 +372,8 @@ is_newest_here(const struct mu_core *core)
 
 /* A sound disk before a damaged one, then the newer one. */
 static bool
-disk_precedes(const struct mu_core_hello *a, const struct mu_core_hello *b)
+disk_precedes(const struct mu_core *core, const struct mu_core_hello *a,
+              const struct mu_core_hello *b)
 {
     if (a->body.is_damaged != b->body.is_damaged) {
         return b->body.is_damaged;
@@ -380,8 +381,13 @@ disk_precedes(const struct mu_core_hello *a, const struct mu_core_hello *b)
     if (a->body.durable_epoch != b->body.durable_epoch) {
         return a->body.durable_epoch > b->body.durable_epoch;
     }
-    return a->body.durable_index != b->body.durable_index
-               ? a->body.durable_index > b->body.durable_index
+    if (a->body.durable_index != b->body.durable_index) {
+        return a->body.durable_index > b->body.durable_index;
+    }
+    /* The status beside a tentative promise is the newer one. */
+    return a->body.promised_epoch != b->body.promised_epoch &&
+                   hellos_level(core) >= MU_FEATURE_RESERVATION
+               ? a->body.promised_epoch > b->body.promised_epoch
                : a->node_id < b->node_id;
 }
 
@@ -399,7 +405,7 @@ fallback_choose(const struct mu_core *core, const struct mu_core_hello *disk)
             mu_state_epoch_generation(at->body.durable_epoch) ==
                 mu_state_epoch_generation(disk->body.durable_epoch) &&
             (!best || at->body.state_index > best->body.state_index ||
-             (at->body.state_index == best->body.state_index && disk_precedes(at, best)))) {
+             (at->body.state_index == best->body.state_index && disk_precedes(core, at, best)))) {
             best = at;
         }
     }
@@ -429,7 +435,7 @@ source_choose(const struct mu_core *core)
              (!hello_is_newer(&hot->body, &at->body) && at->node_id < hot->node_id))) {
             hot = at;
         }
-        if ((!at->body.is_damaged || is_forced) && (!disk || disk_precedes(at, disk))) {
+        if ((!at->body.is_damaged || is_forced) && (!disk || disk_precedes(core, at, disk))) {
             disk = at;
         }
     }

@@ -3,7 +3,7 @@
  *
  * Two records: the newest configuration, and the epoch that this node has
  * promised: it will never again take part in an older one. A promise covers
- * the configuration that was on disk when it was made, and is made only when
+ * the configuration that was on disk when it was made, and is final only when
  * that is the one in force, or the one that is being decided: what never came
  * into force must not be taken for the newest later. What waits for nodes
  * that have left in order, the tickets of this site and what was removed and
@@ -58,6 +58,7 @@ struct promise {
     uint32_t ids[MU_MEMBERS_COUNT_MAX];
     uint32_t count;
     struct mu_span kept; /* As encoded by kept_visit(). */
+    uint64_t rank;       /* Of the covered record: 'epoch', unless the promise is tentative. */
 };
 
 struct kept {
@@ -175,6 +176,11 @@ promise_visit(struct mu_archive *archive, struct promise *promise)
     mu_archive_u64(archive, &promise->covered_index);
     mu_body_ids(archive, promise->ids, &promise->count);
     mu_archive_span(archive, &promise->kept);
+    if (mu_archive_more(archive, promise->rank != promise->epoch)) {
+        mu_archive_u64(archive, &promise->rank);
+    } else {
+        promise->rank = promise->epoch;
+    }
 }
 
 /* 'is_followed': more members follow, so no optional part may be omitted. */
@@ -252,6 +258,7 @@ mu_storage_boot(struct mu_core *core, const struct mu_event_boot *boot)
             memcpy(core->storage.promised_ids, promise.ids, sizeof(promise.ids));
             core->storage.covered_epoch = promise.covered_epoch;
             core->storage.covered_index = promise.covered_index;
+            core->storage.covered_rank = promise.rank;
             core->storage.kept = (struct mu_span){mu_arena_copy(&core->storage.kept_arena,
                                                                 promise.kept.data,
                                                                 promise.kept.size),
@@ -286,8 +293,8 @@ rank_epoch(const struct mu_core *core)
     bool is_covered = core->storage.covered_epoch == core->storage.record.place.epoch &&
                       core->storage.covered_index == core->storage.record.place.index;
 
-    return is_covered && core->storage.promised_epoch > core->storage.record.place.epoch
-               ? core->storage.promised_epoch
+    return is_covered && core->storage.covered_rank > core->storage.record.place.epoch
+               ? core->storage.covered_rank
                : core->storage.record.place.epoch;
 }
 
@@ -747,6 +754,7 @@ static struct promise
 promise_again(const struct mu_core *core)
 {
     struct promise promise = {.epoch = core->storage.promised_epoch,
+                              .rank = core->storage.covered_rank,
                               .covered_epoch = core->storage.covered_epoch,
                               .covered_index = core->storage.covered_index,
                               .count = core->storage.promised_count};
@@ -772,6 +780,7 @@ promise_persist(struct mu_core *core, struct promise *promise, struct mu_span ke
     promise->kept = kept;
     core->storage.epoch_persist_id = core->storage.next_persist_id++;
     core->storage.epoch_persist_epoch = promise->epoch;
+    core->storage.epoch_persist_rank = promise->rank;
     core->storage.epoch_persist_count = promise->count;
     memcpy(core->storage.epoch_persist_ids, promise->ids, sizeof(promise->ids));
     effect->persist.persist_id = core->storage.epoch_persist_id;
@@ -1023,7 +1032,7 @@ is_promise_due(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
 
-    if (core->storage.promised_epoch < state->epoch ||
+    if (core->storage.covered_rank < state->epoch ||
         core->storage.promised_count != state->members_count) {
         return true;
     }
@@ -1171,6 +1180,41 @@ conflict_persist(struct mu_core *core, bool is_held)
     return is_due;
 }
 
+/* Promises the current epoch, unless the disk has just failed. */
+static void
+promise_make(struct mu_core *core, uint64_t rank)
+{
+    struct promise promise = {.epoch = core->state.epoch,
+                              .rank = rank,
+                              .covered_epoch = core->storage.record.place.epoch,
+                              .covered_index = core->storage.record.place.index,
+                              .count = core->state.members_count};
+
+    for (uint32_t i = 0; i < promise.count; i++) {
+        promise.ids[i] = core->state.members[i].node_id;
+    }
+    if (mu_instant_is_due(core->storage.epoch_hold, core->now)) {
+        promise_persist(core, &promise, kept_encode(core));
+    }
+}
+
+/* Returns whether this disk may take the rank of the current epoch. A damaged disk must not look
+ * sound before it has a record, so it cannot promise first. */
+static bool
+reservation_consider(struct mu_core *core, enum standing standing)
+{
+    if ((core->is_damaged && standing == STANDING_BEHIND) ||
+        rank_epoch(core) >= core->state.epoch ||
+        !mu_reservation_is_pending(&core->storage.reservation, &core->state)) {
+        return true;
+    }
+    if (core->storage.promised_epoch < core->state.epoch ||
+        core->storage.promised_view != core->state.view) {
+        promise_make(core, rank_epoch(core));
+    }
+    return false;
+}
+
 /* Brings the newest configuration on disk to what the state says, and answers
  * for a proposal. Returns whether a promise may be made with what is there. */
 static bool
@@ -1195,7 +1239,8 @@ config_consider(struct mu_core *core)
         }
         return false;
     }
-    if (standing == STANDING_BEHIND && !is_held && backlog_persist(core)) {
+    if (!reservation_consider(core, standing) ||
+        (standing == STANDING_BEHIND && !is_held && backlog_persist(core))) {
         return false;
     }
     if (is_answer_due(core)) {
@@ -1224,20 +1269,6 @@ config_consider(struct mu_core *core)
         record_persist(core, &record);
     }
     return false;
-}
-
-static struct promise
-promise_make(const struct mu_core *core)
-{
-    struct promise promise = {.epoch = core->state.epoch,
-                              .covered_epoch = core->storage.record.place.epoch,
-                              .covered_index = core->storage.record.place.index,
-                              .count = core->state.members_count};
-
-    for (uint32_t i = 0; i < promise.count; i++) {
-        promise.ids[i] = core->state.members[i].node_id;
-    }
-    return promise;
 }
 
 /* A daemon that was started again in the epoch that it had promised before
@@ -1274,6 +1305,7 @@ promised_send(struct mu_core *core)
         promised.kept_serial = core->state.remotes_count > 0 && core->storage.is_kept_stored
                                    ? core->storage.kept_serial
                                    : 0;
+        promised.is_tentative = core->storage.covered_rank < promised.epoch;
         core->storage.promised_view = core->state.view;
         (void)mu_outbox_enqueue(
             core, MU_MSG_PROMISED, MU_LANE_VIEW,
@@ -1306,10 +1338,7 @@ mu_storage_consider(struct mu_core *core)
     }
     may_complete = mu_apply_may_complete(&core->state);
     if (may_complete && is_promise_due(core)) {
-        if (mu_instant_is_due(core->storage.epoch_hold, core->now)) {
-            promise = promise_make(core);
-            promise_persist(core, &promise, kept_encode(core));
-        }
+        promise_make(core, core->state.epoch);
         return;
     }
     if (may_complete && is_promise_unknown(core)) {
@@ -1427,6 +1456,7 @@ mu_storage_stored(struct mu_core *core, const struct mu_event_stored *event)
     }
     core->storage.tickets = core->storage.pending_tickets;
     core->storage.promised_epoch = core->storage.epoch_persist_epoch;
+    core->storage.covered_rank = core->storage.epoch_persist_rank;
     core->storage.promised_count = core->storage.epoch_persist_count;
     memcpy(core->storage.promised_ids, core->storage.epoch_persist_ids,
            sizeof(core->storage.promised_ids));

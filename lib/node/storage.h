@@ -12,6 +12,7 @@
 #include "base/vec.h"
 #include "node/backlog.h"
 #include "node/core.h"
+#include "node/reservation.h"
 #include "replica/apply.h"
 
 /* A place in the sequence of what is stored. */
@@ -50,6 +51,8 @@ struct mu_core_storage {
     uint64_t promised_view;   /* The view in which PROMISED was sent. */
     uint64_t covered_epoch;   /* The record that the promise covers. */
     uint64_t covered_index;
+    uint64_t covered_rank;    /* Less than 'promised_epoch' if the promise is tentative. */
+    struct mu_reservation reservation;
     struct mu_core_record record; /* The newest on disk. */
     struct mu_arena record_arena; /* Holds it. */
     struct mu_core_record pending; /* Being stored; else what was the newest
@@ -69,6 +72,7 @@ struct mu_core_storage {
     bool is_record_due;         /* The steps on disk might not lead to the job table. */
     uint64_t epoch_persist_id;  /* Under way, or 0. */
     uint64_t epoch_persist_epoch;
+    uint64_t epoch_persist_rank;
     uint32_t epoch_persist_ids[MU_MEMBERS_COUNT_MAX];
     uint32_t epoch_persist_count;
     struct mu_span kept;           /* As in the newest promise written. */

@@ -116,6 +116,13 @@ promised_apply(struct mu_apply *apply, const struct mu_body_promised *body)
         body->epoch != state->epoch) {
         return;
     }
+    if (body->is_tentative) {
+        struct mu_outcome *outcome = mu_apply_add(apply, MU_OUTCOME_RESERVED);
+
+        outcome->node_id = member->node_id;
+        outcome->index = body->epoch;
+        return;
+    }
     member->has_promised = true;
     if (body->kept_serial > member->kept_serial && mu_state_level(state) >= MU_FEATURE_RULES_0_3) {
         member->kept_serial = body->kept_serial;

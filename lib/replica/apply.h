@@ -28,6 +28,7 @@ enum mu_outcome_type {
     MU_OUTCOME_JOBS_APPLIED, /* Batch number 'index' of the job table; see 'finished'. */
     MU_OUTCOME_LINK,       /* The link, the executor or the lease of the remote node
                               'node_id' has changed, or an attempt to connect is over. */
+    MU_OUTCOME_RESERVED,   /* 'node_id' has tentatively promised the epoch 'index'. */
     MU_OUTCOME_TRACE,      /* A line of the story. */
 };
 

@@ -134,8 +134,11 @@ void
 mu_body_promised(struct mu_archive *archive, struct mu_body_promised *body)
 {
     mu_archive_u64(archive, &body->epoch);
-    if (mu_archive_more(archive, body->kept_serial != 0)) {
+    if (mu_archive_more(archive, body->kept_serial != 0 || body->is_tentative)) {
         mu_archive_u64(archive, &body->kept_serial);
+    }
+    if (mu_archive_more(archive, body->is_tentative)) {
+        mu_archive_bool(archive, &body->is_tentative);
     }
 }
 

@@ -109,6 +109,7 @@ struct mu_body_synced {
 struct mu_body_promised {
     uint64_t epoch;
     uint64_t kept_serial; /* Of the state that the promise records; 0: no remote nodes. */
+    bool is_tentative;    /* See node/reservation.h. */
 };
 
 struct mu_body_extend {

@@ -118,6 +118,8 @@ enum {
     MU_FEATURE_SLOW_DEVICE = 10,
     /* The loss of quorum also cancels a fence agent that a lease has overtaken. */
     MU_FEATURE_OVERTAKEN_QUORUM = 10,
+    /* A promise can be tentative; see node/reservation.h. */
+    MU_FEATURE_RESERVATION = 10,
     /* A wide job fails if a limit has killed a process on any of its nodes. */
     MU_FEATURE_WIDE_LIMITS = 10,
     /* Down voters are doubted while quorum rests on nodes without a daemon; see doubt.h. */
