@@ -137,6 +137,19 @@ heeds_wishes(const struct mu_why *why, uint32_t instance, uint32_t asked)
     return sum >= 0;
 }
 
+/* The instance of the clone that it is, or is part of. */
+static uint32_t
+whole_of(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *all = why->plan->instances;
+
+    while (all[instance].parent != MU_PLAN_NONE &&
+           all[all[instance].parent].parent != MU_PLAN_NONE) {
+        instance = all[instance].parent;
+    }
+    return instance;
+}
+
 /* A score that replaces all earlier ones no longer counts after a ban from all nodes. */
 static bool
 is_overruled(const struct mu_why *why, const struct mu_plan_reason *reason)
@@ -172,9 +185,11 @@ is_about(const struct mu_why *why, const struct mu_plan_reason *reason,
     if (is_wish(why, reason, from) && !heeds_wishes(why, instance, node)) {
         return false;
     }
-    /* No location demotes an unmanaged instance. */
+    /* No location demotes an unmanaged instance. The members of a group share its score. */
     if (is_location && reason->is_promotion && !why->plan->instances[instance].is_managed &&
-        why->plan->instances[instance].role_before == MU_ROLE_PROMOTED) {
+        (why->plan->instances[instance].role_before == MU_ROLE_PROMOTED ||
+         (mu_why_score(reason, node) < 0 &&
+          why->plan->instances[whole_of(why, instance)].promotion >= MU_SCORE_INFINITY))) {
         return false;
     }
     /* A group in a clone is promoted as a whole. */
@@ -974,19 +989,6 @@ move_text(const struct mu_why *why, uint32_t instance)
                         not_there ? not_there : because);
 }
 
-/* The instance of the clone that it is, or is part of. */
-static uint32_t
-whole_of(const struct mu_why *why, uint32_t instance)
-{
-    const struct mu_plan_instance *all = why->plan->instances;
-
-    while (all[instance].parent != MU_PLAN_NONE &&
-           all[all[instance].parent].parent != MU_PLAN_NONE) {
-        instance = all[instance].parent;
-    }
-    return instance;
-}
-
 /* Of the others that could be promoted: the last of those that are, or the
  * first of those that are not. */
 static uint32_t
@@ -1115,13 +1117,13 @@ static const char *
 promotion_add(const struct mu_why *why, uint32_t instance)
 {
     const struct mu_plan_instance *about = &why->plan->instances[instance];
+    const enum mu_role role = is_left_alone(about) ? about->role_before : about->role_after;
 
-    if (about->role_after != MU_ROLE_PROMOTED &&
-        about->role_after != MU_ROLE_UNPROMOTED) {
+    if (role != MU_ROLE_PROMOTED && role != MU_ROLE_UNPROMOTED) {
         return "";
     }
     return mu_text_make(why->arena, "; it %s because %s",
-                        about->role_after != MU_ROLE_PROMOTED ? "is not promoted"
+                        role != MU_ROLE_PROMOTED ? "is not promoted"
                         : about->role_before == MU_ROLE_PROMOTED
                             ? "is promoted"
                             : "will be promoted",
