@@ -131,7 +131,7 @@ promised_apply(struct mu_apply *apply, const struct mu_body_promised *body)
     mu_apply_completeness(apply);
     if (state->is_complete && !was_complete) {
         mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_VIEW, NULL,
-                       "membership change committed (epoch %llu); "
+                       "the nodes have stored the new membership (number %llu); "
                        "configuration changes are accepted",
                        (unsigned long long)state->epoch);
     }

@@ -652,8 +652,9 @@ fencing_next(const struct report *report, const struct mu_state_fence *fence, bo
     }
     if (mu_show_is_by_lease(report->sight->state, fence)) {
         return mu_text_make(report->arena,
-                            "%s; the fencing succeeds when the node has rebooted and rejoined, "
-                            "or if it was armed, when enough voters and disks are back",
+                            "%s; the fencing succeeds when the node has rebooted and rejoined; "
+                            "a node with an armed watchdog can also be fenced when the missing "
+                            "cluster nodes, witness or SBD disks return",
                             attempt);
     }
     if (!*fence->device) {
@@ -690,12 +691,13 @@ add_fencing(struct report *report)
                 .object = "fencing",
                 .node = target,
                 .message = mu_text_make(
-                    report->arena, "fencing (%s) of %s %s%s: %s",
+                    report->arena, "fencing (%s) of %s %s: %s",
                     one->action, target,
                     is_by_lease    ? "by self-fencing failed"
-                    : *one->device ? "failed with device "
+                    : *one->device ? mu_text_make(report->arena, "failed with device \"%s\"",
+                                                  one->device)
                                    : "failed",
-                    is_by_lease ? "" : one->device, one->reason),
+                    one->reason),
                 .detail = fencing_next(report, one, is_entry),
                 /* The problem of an unclean node has this command already. */
                 .remedies.command = is_entry || node->state == MU_NODE_STATE_UNCLEAN

@@ -449,7 +449,10 @@ node_note(const struct page *page, const json_t *node)
         mu_text_buffer_add(&note, "%s%s", when && !page->view->is_utc ? " ago" : "",
                            mu_self_fencing_text_method(one, note.arena));
         if (mu_field_text(one, "cause")) {
-            mu_text_buffer_add(&note, " (%s%s)", is_back ? "cause at that time: " : "",
+            mu_text_buffer_add(&note, " (%s%s)",
+                               is_back                          ? "cause at that time: "
+                               : strcmp(state, "retrying") == 0 ? "requested because "
+                                                                : "",
                                mu_field_text(one, "cause"));
         }
         break;
