@@ -13,7 +13,8 @@ static const char DETAILS[] =
 
 /* These define guest nodes, or keep the cluster away from a resource. */
 static const char KEPT_META[] =
-    "container is-managed maintenance remote-addr remote-node remote-port";
+    "clone-max clone-node-max container globally-unique "
+    "is-managed maintenance remote-addr remote-node remote-port";
 
 static bool
 is_inside(const struct mu_doc_element *element, const char *name)
