@@ -1259,7 +1259,7 @@ record_owner_find(struct mu_sched *sched, uint32_t node, uint32_t at)
             : MU_STATE_NONE;
     const struct mu_sched_node *remote = index != MU_STATE_NONE ? &sched->nodes[index] : NULL;
 
-    if (remote && remote->is_live &&
+    if (remote && remote->is_live && sched->options->stop_removed_resources &&
         (remote->status->remote_state == MU_REMOTE_STATE_ONLINE || remote->status->is_orphaned)) {
         return remote->connection;
     }
