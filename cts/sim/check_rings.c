@@ -27,6 +27,9 @@ note_newest(struct mu_check *checks, const struct mu_state *state)
     uint64_t index = mu_state_sequence(state);
     bool is_same = mu_state_epoch_known(state->epoch) == mu_state_epoch_known(checks->newest_epoch);
 
+    if (state->complete_epoch > checks->complete_epoch) {
+        checks->complete_epoch = state->complete_epoch;
+    }
     if (state->epoch > checks->newest_epoch) {
         checks->newest_epoch = state->epoch;
         checks->newest_index =
@@ -48,13 +51,16 @@ are_together(const struct mu_sim *sim, uint32_t a, uint32_t b)
            mu_sim_ring_is_stable(sim, a) && mu_sim_ring_is_stable(sim, b);
 }
 
-/* A state that was given up has no view. */
+/* A state that was given up has no view. An interrupted cold start can have the epoch and the
+ * index of another history, and the one that was committed is then the newest. */
 static bool
 has_newest(const struct mu_sim *sim, uint32_t node)
 {
     const struct mu_state *state = mu_core_get_state(sim->nodes[node].core);
+    const bool is_superseded = !state->is_quorate && state->complete_epoch == 0 &&
+                               sim->checks.complete_epoch == state->epoch;
 
-    return state->view > 0 && state->epoch >= sim->checks.newest_epoch &&
+    return state->view > 0 && !is_superseded && state->epoch >= sim->checks.newest_epoch &&
            mu_state_sequence(state) >= sim->checks.newest_index;
 }
 

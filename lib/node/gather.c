@@ -256,6 +256,26 @@ has_missed_epoch(const struct mu_core *core, const struct mu_body_hello *disk,
                        one->body.promised_epoch >= disk->durable_epoch);
 }
 
+/* A state that has lost quorum can be in an epoch that no majority has reserved. Unless its own
+ * disk has that rank, the disks decide, as in a cold start. */
+static bool
+outranks_unreserved(const struct mu_core *core, const struct mu_body_hello *disk,
+                    const struct mu_body_hello *hot)
+{
+    const bool is_ahead =
+        disk->durable_index > (hot->state_index & ~MU_HELLO_PROPOSED)
+            ? disk->durable_epoch >= hot->durable_epoch
+            : disk->durable_epoch > hot->durable_epoch && (hot->state_view & MU_HELLO_NO_QUORUM) &&
+                  !mu_gather_has_same_state(disk, hot);
+
+    return is_ahead && hot->is_outvoted && hellos_level(core) >= MU_FEATURE_RESERVATION &&
+           hot->durable_epoch < mu_state_epoch_known(hot->state_epoch) &&
+           mu_state_epoch_generation(disk->durable_epoch) ==
+               mu_state_epoch_generation(hot->state_epoch) &&
+           !MU_ANY(one, core->membership.hellos, core->membership.hellos_count,
+                   one->body.durable_epoch > disk->durable_epoch);
+}
+
 /* Whether a disk knows of a configuration that may have been acknowledged and
  * that the state 'hot' lacks. The number of one in force tells: no two of them
  * have the same. That of a proposal does not: in a newer epoch another one may
@@ -280,7 +300,7 @@ disk_is_newer(const struct mu_core *core, const struct mu_body_hello *disk,
             mu_state_epoch_generation(hot->state_epoch)) {
         return false;
     }
-    return disk->durable_epoch > hot->state_epoch ||
+    return disk->durable_epoch > hot->state_epoch || outranks_unreserved(core, disk, hot) ||
            (disk->durable_index > index &&
             (disk->durable_epoch >= known || has_missed_epoch(core, disk, hot)));
 }
@@ -696,11 +716,10 @@ bool
 mu_gather_is_overtaken(const struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
-    const struct mu_body_hello own = {.state_epoch = state->epoch,
-                                      .promised_epoch = core->storage.promised_epoch,
-                                      .state_view = state->is_quorate ? 0 : MU_HELLO_NO_QUORUM,
-                                      .is_outvoted = core->membership.is_outvoted,
-                                      .state_index = state_index(state)};
+    struct mu_body_hello own = {.state_epoch = state->epoch,
+                                .state_view = state->is_quorate ? 0 : MU_HELLO_NO_QUORUM,
+                                .is_outvoted = core->membership.is_outvoted,
+                                .state_index = state_index(state)};
     bool is_leading = state->is_quorate && !are_few(core, state->members_count);
 
     /* A half that cannot store changes might lack those of the other half. */
@@ -708,6 +727,7 @@ mu_gather_is_overtaken(const struct mu_core *core)
         (is_leading && mu_apply_may_complete(state))) {
         return false;
     }
+    mu_storage_hello(core, &own);
     for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
         const struct mu_body_hello *body = &core->membership.hellos[i].body;
 

@@ -18,6 +18,7 @@
 #include "base/text.h"
 #include "job/lost.h"
 #include "node/core_private.h"
+#include "node/restored.h"
 #include "replica/remotes_saved.h"
 #include "replica/removed.h"
 #include "replica/ticket.h"
@@ -321,30 +322,6 @@ mu_storage_list_live_nodes(struct mu_core *core, struct mu_body_hello *hello)
     }
 }
 
-/* While the site was down, booth might have moved a ticket even within its lease; if not, booth
- * grants it again. After a mere restart of the daemon the resources still run, and the lease
- * holds. 'boot_id' is that of the record, or null. */
-static void
-tickets_expire(struct mu_core *core, const char *boot_id)
-{
-    bool has_rebooted = boot_id && strcmp(boot_id, core->boot_id) != 0;
-
-    for (uint32_t i = 0; i < core->state.tickets_count; i++) {
-        struct mu_status_ticket *ticket = &core->state.tickets[i];
-        int64_t expiry_s = mu_ticket_expiry_s(ticket);
-
-        if (ticket->is_granted && expiry_s != INT64_MAX &&
-            (has_rebooted || mu_ticket_has_expired(ticket, core->wall_ms) ||
-             (!boot_id && expiry_s <= core->wall_ms / 1000))) {
-            ticket->is_granted = false;
-            mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_SELF,
-                          "ticket \"%s\" is no longer granted: it might have moved to another "
-                          "site while the cluster was down; booth must grant it again",
-                          ticket->id);
-        }
-    }
-}
-
 static void
 kept_load(struct mu_core *core, struct mu_span bytes)
 {
@@ -364,7 +341,7 @@ kept_load(struct mu_core *core, struct mu_span bytes)
                       "resource stays locked to a node, and no ticket is "
                       "granted");
     }
-    tickets_expire(core, kept.boot_id);
+    mu_restored_expire_tickets(core, kept.boot_id);
 }
 
 /* What all batches need for a moment would not fit into the scratch arena of one event. */
@@ -593,24 +570,13 @@ mu_storage_load_superseded(struct mu_core *core)
     return reported ? reported : stored;
 }
 
-/* The locks are stored apart from the configuration and the nodelist, so they can outlive their
- * resource or node. No command could end such a lock, and it would apply again if the name were
- * reused. */
-static void
-orphaned_locks_drop(struct mu_state *state)
-{
-    mu_state_forget_locks(state);
-    MU_KEEP_IF(lock, state->locks, state->locks_count,
-               mu_state_find_node(state, lock->node_id) != NULL);
-}
-
 void
 mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply,
                         const struct mu_config *superseded)
 {
     const struct kept *kept = kept_read(core, &core->scratch);
 
-    orphaned_locks_drop(&core->state);
+    mu_restored_drop_orphaned_locks(&core->state);
     if (kept && is_promise_newest(core)) {
         mu_machine_id_restore_lost(&core->state, kept->lost);
         voters_restore(core, apply, *kept);
@@ -729,6 +695,8 @@ is_kept_due(struct mu_core *core)
 
     if (core->storage.promised_epoch != core->state.epoch ||
         core->storage.promised_epoch == 0 ||
+        (core->storage.covered_rank < state->epoch && /* The final promise includes them. */
+         !mu_reservation_is_pending(&core->storage.reservation, state)) ||
         (core->storage.is_kept_stored && is_kept_empty(core) &&
          core->state.removed_index == core->storage.kept_removed_index &&
          core->state.unproven.serial == core->storage.kept_unproven_serial &&
@@ -1198,18 +1166,27 @@ promise_make(struct mu_core *core, uint64_t rank)
     }
 }
 
-/* Returns whether this disk may take the rank of the current epoch. A damaged disk must not look
- * sound before it has a record, so it cannot promise first. */
+/* Returns whether this disk may take the rank of the current epoch. A promise before the record
+ * would make a damaged disk look sound, or hide a fork. Such a disk only waits for the others. */
 static bool
 reservation_consider(struct mu_core *core, enum standing standing)
 {
-    if ((core->is_damaged && standing == STANDING_BEHIND) ||
-        rank_epoch(core) >= core->state.epoch ||
+    struct mu_body_promised body = {.epoch = core->state.epoch, .is_tentative = true};
+
+    if (rank_epoch(core) >= body.epoch ||
         !mu_reservation_is_pending(&core->storage.reservation, &core->state)) {
         return true;
     }
-    if (core->storage.promised_epoch < core->state.epoch ||
-        core->storage.promised_view != core->state.view) {
+    if (core->storage.reported_epoch == body.epoch &&
+        core->storage.promised_view == core->state.view) {
+        return false;
+    }
+    if (standing == STANDING_BEHIND && (core->is_damaged || core->storage.record.is_superseded)) {
+        core->storage.reported_epoch = body.epoch;
+        core->storage.promised_view = core->state.view;
+        (void)mu_outbox_enqueue(core, MU_MSG_PROMISED, MU_LANE_VIEW,
+                                mu_body_encode(&core->scratch, mu_body_promised, &body));
+    } else {
         promise_make(core, rank_epoch(core));
     }
     return false;
@@ -1306,6 +1283,7 @@ promised_send(struct mu_core *core)
                                    ? core->storage.kept_serial
                                    : 0;
         promised.is_tentative = core->storage.covered_rank < promised.epoch;
+        core->storage.reported_epoch = promised.epoch;
         core->storage.promised_view = core->state.view;
         (void)mu_outbox_enqueue(
             core, MU_MSG_PROMISED, MU_LANE_VIEW,

@@ -48,7 +48,8 @@ struct mu_core_storage {
     uint64_t promised_epoch;
     uint32_t promised_ids[MU_MEMBERS_COUNT_MAX];
     uint32_t promised_count;
-    uint64_t promised_view;   /* The view in which PROMISED was sent. */
+    uint64_t promised_view;   /* The view in which PROMISED was sent, */
+    uint64_t reported_epoch;  /* and its epoch. */
     uint64_t covered_epoch;   /* The record that the promise covers. */
     uint64_t covered_index;
     uint64_t covered_rank;    /* Less than 'promised_epoch' if the promise is tentative. */
