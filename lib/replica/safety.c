@@ -994,7 +994,7 @@ mu_safety_may_begin(const struct mu_state *state, const struct mu_pending_op *fl
 {
     const struct mu_state_action action = {.task = flight->task,
                                            .op.resource = flight->op.resource,
-                                           .agent.class_name = flight->agent.class_name,
+                                           .agent = flight->agent,
                                            .node_id = flight->node_id};
     struct mu_errbuf err;
 
