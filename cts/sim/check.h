@@ -125,7 +125,7 @@ struct mu_check {
     struct mu_check_log logs[8]; /* By node. */
     struct mu_check_log changes[8]; /* Likewise. */
     uint64_t passed_over; /* Versions without which a cluster has gone on. */
-    uint64_t complete_epoch; /* The newest in which any state was complete. */
+    uint64_t commit_epoch; /* The newest in which a change was committed. */
     uint64_t newest_epoch; /* Of the states of quorate clusters, */
     uint64_t newest_index; /* and the newest configuration in it. */
     struct mu_check_cold colds[8]; /* By node. */

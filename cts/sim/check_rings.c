@@ -27,8 +27,8 @@ note_newest(struct mu_check *checks, const struct mu_state *state)
     uint64_t index = mu_state_sequence(state);
     bool is_same = mu_state_epoch_known(state->epoch) == mu_state_epoch_known(checks->newest_epoch);
 
-    if (state->complete_epoch > checks->complete_epoch) {
-        checks->complete_epoch = state->complete_epoch;
+    if (state->is_complete && state->config_view_epoch > checks->commit_epoch) {
+        checks->commit_epoch = state->config_view_epoch;
     }
     if (state->epoch > checks->newest_epoch) {
         checks->newest_epoch = state->epoch;
@@ -51,17 +51,19 @@ are_together(const struct mu_sim *sim, uint32_t a, uint32_t b)
            mu_sim_ring_is_stable(sim, a) && mu_sim_ring_is_stable(sim, b);
 }
 
-/* A state that was given up has no view. An interrupted cold start can have the epoch and the
- * index of another history, and the one that was committed is then the newest. */
+/* A state that was given up has no view. An epoch that was never committed can equal or exceed
+ * that of another history, whose committed changes are then the newest. */
 static bool
 has_newest(const struct mu_sim *sim, uint32_t node)
 {
     const struct mu_state *state = mu_core_get_state(sim->nodes[node].core);
-    const bool is_superseded = !state->is_quorate && state->complete_epoch == 0 &&
-                               sim->checks.complete_epoch == state->epoch;
+    const struct mu_check *checks = &sim->checks;
+    const bool is_superseded = state->complete_epoch < checks->commit_epoch &&
+                               state->config_view_epoch < checks->commit_epoch &&
+                               mu_state_level(state) >= MU_FEATURE_RESERVATION;
 
-    return state->view > 0 && !is_superseded && state->epoch >= sim->checks.newest_epoch &&
-           mu_state_sequence(state) >= sim->checks.newest_index;
+    return state->view > 0 && !is_superseded && state->epoch >= checks->newest_epoch &&
+           mu_state_sequence(state) >= checks->newest_index;
 }
 
 static bool

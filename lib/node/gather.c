@@ -44,7 +44,10 @@ static uint64_t
 state_index(const struct mu_state *state)
 {
     const uint64_t sequence = mu_state_sequence(state);
-    const bool is_uncommitted = sequence > 0 && !state->is_quorate && state->complete_epoch == 0 &&
+    const bool is_minority =
+        !state->is_quorate || (state->epoch != mu_state_epoch_known(state->epoch) &&
+                               mu_state_level(state) >= MU_FEATURE_RESERVATION);
+    const bool is_uncommitted = sequence > 0 && is_minority && state->complete_epoch == 0 &&
                                 mu_state_level(state) >= MU_FEATURE_MISSED_BOOT;
 
     if (state->proposal.is_present) {
@@ -256,22 +259,24 @@ has_missed_epoch(const struct mu_core *core, const struct mu_body_hello *disk,
                        one->body.promised_epoch >= disk->durable_epoch);
 }
 
-/* A state that has lost quorum can be in an epoch that no majority has reserved. Unless its own
- * disk has that rank, the disks decide, as in a cold start. */
+/* A state that has lost quorum can be in an epoch that no majority has reserved. Returns whether
+ * 'disk' has a change from a membership without the node of 'hot', and outranks that node's disk.
+ * A disk that merely lags behind its state shows nothing about an uncommitted change. */
 static bool
 outranks_unreserved(const struct mu_core *core, const struct mu_body_hello *disk,
-                    const struct mu_body_hello *hot)
+                    const struct mu_body_hello *hot, uint32_t hot_id)
 {
-    const bool is_ahead =
-        disk->durable_index > (hot->state_index & ~MU_HELLO_PROPOSED)
-            ? disk->durable_epoch >= hot->durable_epoch
-            : disk->durable_epoch > hot->durable_epoch && (hot->state_view & MU_HELLO_NO_QUORUM) &&
-                  !mu_gather_has_same_state(disk, hot);
+    const uint64_t index = hot->state_index & ~MU_HELLO_PROPOSED;
+    const bool has_later = disk->durable_index > index && disk->durable_epoch >= hot->durable_epoch;
+    const bool has_rival = hot->state_index != index && hot->durable_index == index &&
+                           disk->durable_index == index && disk->durable_epoch > hot->durable_epoch;
 
-    return is_ahead && hot->is_outvoted && hellos_level(core) >= MU_FEATURE_RESERVATION &&
+    return (has_later || has_rival) && hot->is_outvoted &&
            hot->durable_epoch < mu_state_epoch_known(hot->state_epoch) &&
+           hellos_level(core) >= MU_FEATURE_RESERVATION &&
            mu_state_epoch_generation(disk->durable_epoch) ==
                mu_state_epoch_generation(hot->state_epoch) &&
+           !MU_ANY(id, disk->promised_ids, disk->promised_count, *id == hot_id) &&
            !MU_ANY(one, core->membership.hellos, core->membership.hellos_count,
                    one->body.durable_epoch > disk->durable_epoch);
 }
@@ -300,7 +305,7 @@ disk_is_newer(const struct mu_core *core, const struct mu_body_hello *disk,
             mu_state_epoch_generation(hot->state_epoch)) {
         return false;
     }
-    return disk->durable_epoch > hot->state_epoch || outranks_unreserved(core, disk, hot) ||
+    return disk->durable_epoch > hot->state_epoch ||
            (disk->durable_index > index &&
             (disk->durable_epoch >= known || has_missed_epoch(core, disk, hot)));
 }
@@ -432,6 +437,18 @@ fallback_choose(const struct mu_core *core, const struct mu_core_hello *disk)
     return best ? best : disk;
 }
 
+/* Returns whether the state 'hot' is outranked on any node that has it. Without quorum it stays in
+ * use, because its nodes need a view to stop their resources. */
+static bool
+is_outranked(const struct mu_core *core, const struct mu_core_hello *disk,
+             const struct mu_body_hello *hot)
+{
+    return disk && is_anybody_quorate(core) &&
+           MU_ANY(one, core->membership.hellos, core->membership.hellos_count,
+                  mu_gather_has_same_state(&one->body, hot) &&
+                      outranks_unreserved(core, &disk->body, &one->body, one->node_id));
+}
+
 /* Everybody computes the same from the same HELLOs. The newest state counts,
  * unless a disk knows of a newer configuration than any state; then, and when
  * nobody has a state, the cluster starts from that disk. */
@@ -447,6 +464,16 @@ source_choose(const struct mu_core *core)
     for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
         const struct mu_core_hello *at = &core->membership.hellos[i];
 
+        if ((!at->body.is_damaged || is_forced) && (!disk || disk_precedes(core, at, disk))) {
+            disk = at;
+        }
+    }
+    for (uint32_t i = 0; i < core->membership.hellos_count; i++) {
+        const struct mu_core_hello *at = &core->membership.hellos[i];
+
+        if (is_outranked(core, disk, &at->body)) {
+            continue;
+        }
         /* Whose state lacks what is in force elsewhere does not count, however
          * many epochs it has begun since. */
         if (at->body.is_hot &&
@@ -454,9 +481,6 @@ source_choose(const struct mu_core *core)
             (!hot || hello_is_newer(&at->body, &hot->body) ||
              (!hello_is_newer(&hot->body, &at->body) && at->node_id < hot->node_id))) {
             hot = at;
-        }
-        if ((!at->body.is_damaged || is_forced) && (!disk || disk_precedes(core, at, disk))) {
-            disk = at;
         }
     }
     if (hot && disk && disk_is_newer(core, &disk->body, &hot->body)) {
@@ -732,7 +756,8 @@ mu_gather_is_overtaken(const struct mu_core *core)
         const struct mu_body_hello *body = &core->membership.hellos[i].body;
 
         if ((!is_leading && body->is_hot && body->state_epoch > state->epoch) ||
-            (!body->is_damaged && disk_is_newer(core, body, &own))) {
+            (!body->is_damaged && (disk_is_newer(core, body, &own) ||
+                                   outranks_unreserved(core, body, &own, core->node_id)))) {
             return true;
         }
     }
