@@ -137,7 +137,9 @@ START_TEST(no_changed_or_cut_datagram_is_authentic)
     }
     for (size_t size = 0; size < bytes.size; size++) {
         ck_assert(!mu_guard_is_authentic((struct mu_span){copy, size}, KEY));
-        ck_assert(!mu_guard_decode_packet((struct mu_span){copy, size}, &packet));
+        /* An older guard sends no claim. */
+        ck_assert_int_eq(mu_guard_decode_packet((struct mu_span){copy, size}, &packet),
+                         size == bytes.size - 1);
     }
 }
 END_TEST
@@ -199,15 +201,16 @@ START_TEST(a_message_can_grow_but_not_shrink)
     struct mu_span bytes =
         _i ? mu_guard_encode_report(&report, &arena) : mu_guard_encode_order(&order, &arena);
     unsigned char *grown = mu_arena_new(&arena, unsigned char, bytes.size + 8);
-    size_t old_size = bytes.size - 5; /* Release 0.3 ends a report before its timing. */
+    size_t old_size = bytes.size - 6; /* Release 0.3 ends a report before its timing. */
+    size_t size_0_4 = bytes.size - 1;
 
     memcpy(grown, bytes.data, bytes.size);
     for (size_t size = 0; size <= bytes.size + 8; size++) {
         struct mu_span part = {grown, size};
 
-        ck_assert_int_eq(mu_guard_decode_order(part, &arena, &decoded), !_i && size >= bytes.size);
+        ck_assert_int_eq(mu_guard_decode_order(part, &arena, &decoded), !_i && size >= size_0_4);
         ck_assert_int_eq(mu_guard_decode_report(part, &arena, &report),
-                         _i && (size >= bytes.size || size == old_size));
+                         _i && (size >= size_0_4 || size == old_size));
     }
 }
 END_TEST

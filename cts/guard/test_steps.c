@@ -470,7 +470,7 @@ START_TEST(no_proof_comes_before_the_least_wait)
     arm();
     renew.binding = (struct mu_guard_binding){7, mu_guard_voter_set_digest(&order.terms), 2000};
     (void)session_start();
-    row.heartbeat = (struct mu_guard_heartbeat){2, 1, 1, renew.binding};
+    row.heartbeat = (struct mu_guard_heartbeat){2, 1, 1, renew.binding, false};
     disks[0].rows = &row;
     disks[0].rows_count = 1;
     order.revocations[0] =

@@ -379,6 +379,7 @@ on_begin(struct mu_sim *sim, const struct mu_sim_event *event)
     }
     if (op->target) {
         mu_check_safety_shot(sim, op->node, op->target, op->name);
+        mu_sim_survivor_note_fencing(sim, op->node, op->target);
         sim->agents.shots_count++;
     } else if (is_activation(op)) {
         instance->is_starting = true;

@@ -429,6 +429,7 @@ mu_sim_client_reply(struct mu_sim *sim, uint32_t node,
     if (request->type == MU_REQUEST_CONFIG) {
         clients->is_configured = true;
         clients->acked_count++;
+        mu_sim_survivor_note_ack(sim, node);
         mu_check_state_acked(sim, node, request->version);
     } else if (request->type == MU_REQUEST_CLEANUP) {
         clients->has_cleaned = true;

@@ -228,6 +228,9 @@ mu_sim_job_reply(struct mu_sim *sim, uint32_t node, const struct mu_effect_reply
     job->is_answered = true;
     job->error = effect->error;
     job->first_run = mu_core_get_state(sim->nodes[node].core)->jobs.next_run;
+    if (effect->error == 0 && !*job->series) {
+        mu_sim_survivor_note_ack(sim, node);
+    }
     if (effect->error == 0 && !job->is_word) {
         job->id = effect->job;
         mu_check_jobs_acked(sim, node, job);

@@ -124,6 +124,65 @@ has_outlived_lease(const struct mu_sim *sim, uint32_t target)
     return false;
 }
 
+/* Returns whether the guard of 'node' runs, and has reached the disks or the witness of late. */
+static bool
+reaches_third_voter(const struct mu_sim *sim, uint32_t node)
+{
+    const struct mu_sim_guard *guard = &sim->guards.items[node];
+    const int64_t since_ms = sim->world.now_us / 1000 - 2000;
+
+    if (!guard->logic || guard->link == 0) {
+        return false;
+    }
+    if (sim->options.disks_count > 0) {
+        return !MU_ANY(path, guard->paths, sim->options.disks_count,
+                       path->slow_ms > since_ms || path->hung_ms > since_ms ||
+                           path->failing_ms > since_ms);
+    }
+    return sim->guards.items[MU_SIM_WITNESS].logic && guard->lossy_until_us < since_ms * 1000 &&
+           guard->remote_until_us < since_ms * 1000;
+}
+
+void
+mu_sim_survivor_note_ack(struct mu_sim *sim, uint32_t node)
+{
+    const struct mu_state *state = mu_core_get_state(sim->nodes[node].core);
+    struct mu_sim_survivor *self = &sim->survivor;
+
+    if (state->members_count == 1 && mu_state_count_voters(state) == 2 &&
+        (self->sole_ack.node != node || self->sole_ack.epoch != state->epoch)) {
+        self->sole_ack.node = node;
+        self->sole_ack.epoch = state->epoch;
+        self->sole_ack.at_us = sim->world.now_us;
+    }
+}
+
+/* A claim takes at most one renewal to be written, and one to be read. */
+static bool
+is_claim_due(const struct mu_sim *sim, uint32_t node)
+{
+    const struct mu_sim_survivor *self = &sim->survivor;
+    const struct mu_core *core = sim->nodes[node].core;
+
+    return core && mu_core_is_quorate(core) && core->state.is_complete &&
+           self->sole_ack.node == node && self->sole_ack.epoch == core->state.epoch &&
+           (sim->world.now_us - self->sole_ack.at_us) / 1000 >= 2 * (int64_t)MU_GUARD_PERIOD_MS;
+}
+
+void
+mu_sim_survivor_note_fencing(struct mu_sim *sim, uint32_t node, uint32_t target)
+{
+    const struct mu_core *loser = sim->nodes[node].core;
+
+    if (target > sim->options.nodes_count) {
+        return;
+    }
+    sim->survivor.is_fork_needless =
+        loser && mu_state_level(&loser->state) >= MU_FEATURE_DEFERRED_FENCING &&
+        has_outlived_lease(sim, node) && is_claim_due(sim, target) &&
+        reaches_third_voter(sim, node) && reaches_third_voter(sim, target);
+}
+
 void
 mu_sim_survivor_note_complete_view(struct mu_sim *sim, const struct mu_state *state)
 {
@@ -135,7 +194,8 @@ mu_sim_survivor_note_complete_view(struct mu_sim *sim, const struct mu_state *st
         mask |= 1U << state->members[i].node_id;
         has_outlived |= has_outlived_lease(sim, state->members[i].node_id);
     }
-    if (has_outlived && !self->is_forced && (mask & self->complete.mask) == 0 &&
+    if (has_outlived && !self->is_forced && !self->is_fork_needless &&
+        (mask & self->complete.mask) == 0 &&
         2 * state->members_count == mu_state_count_voters(state) &&
         mu_state_sequence(state) < self->complete.sequence &&
         MU_ANY(node, state->nodes, state->nodes_count,

@@ -46,6 +46,12 @@ struct mu_sim_survivor {
         uint64_t epoch;
         uint64_t sequence;
     } complete; /* The members and the progress of the newest view that could commit. */
+    struct {
+        uint32_t node;
+        uint64_t epoch;
+        int64_t at_us;
+    } sole_ack;            /* The first change that one of two nodes acknowledged in its epoch. */
+    bool is_fork_needless; /* The newest fencing was against a winner whose claim was visible. */
 };
 
 /* Takes the power of all nodes but one, before the remaining faults are healed.
@@ -60,8 +66,15 @@ void mu_sim_survivor_fork(struct mu_sim *sim);
 void mu_sim_survivor_note_confirmation(struct mu_sim *sim, const struct mu_state *state);
 
 /* It also holds if an idle half has outlived its lease, and then fences the half that has continued
- * without it; see "Half of the nodes" in doc/limits.md. 'state' is complete and quorate. */
+ * without it, unless that half is a single node that could claim the takeover; see "Limits" in
+ * doc/self-fencing.md. 'state' is complete and quorate. */
 void mu_sim_survivor_note_complete_view(struct mu_sim *sim, const struct mu_state *state);
+
+/* 'node' has acknowledged a configuration or a job request that no schedule has made. */
+void mu_sim_survivor_note_ack(struct mu_sim *sim, uint32_t node);
+
+/* The fence agent of 'node' starts to act on 'target'. */
+void mu_sim_survivor_note_fencing(struct mu_sim *sim, uint32_t node, uint32_t target);
 
 /* Checks F2's revision log. All nodes must have returned since the fork. */
 void mu_sim_survivor_check_kept(struct mu_sim *sim, const struct mu_state *state);

@@ -91,7 +91,7 @@ beat(int node)
         .cluster = CLUSTER,
         .node = names[node],
         .has_heartbeat = true,
-        .heartbeat = {(uint32_t)node + 1, 9, number, {11, 12, 4188}}};
+        .heartbeat = {(uint32_t)node + 1, 9, number, {11, 12, 4188}, true}};
 }
 
 static struct mu_guard_disk_result
@@ -230,6 +230,7 @@ START_TEST(a_torn_heartbeat_is_no_row)
 {
     (void)succeed(1, beat(1));
     ck_assert_uint_eq(succeed(0, beat(0)).rows_count, 2);
+    ck_assert(succeed(0, beat(0)).rows[0].heartbeat.has_claim);
     put(511, 39, "\377", 1);
     ck_assert_uint_eq(succeed(0, beat(0)).rows_count, 1);
 }

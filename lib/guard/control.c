@@ -38,6 +38,9 @@ visit_order(struct mu_archive *archive, struct mu_guard_order *order)
         mu_archive_i64(archive, &revocation->least_ms);
         mu_archive_bool(archive, &revocation->is_off);
     }
+    if (!archive->reader || archive->reader->size > 0) {
+        mu_archive_bool(archive, &order->has_claim);
+    }
 }
 
 static void
@@ -72,6 +75,9 @@ visit_report(struct mu_archive *archive, struct mu_guard_report *report)
     }
     report->timing = mu_archive_enum(archive, report->timing, MU_GUARD_TIMING_LATE + 1);
     mu_archive_text(archive, &report->silent_links);
+    if (!archive->reader || archive->reader->size > 0) {
+        mu_archive_bool(archive, &report->has_lost_race);
+    }
 }
 
 /* A visit assigns enumerators, so it needs a copy even to write. */
@@ -104,6 +110,7 @@ mu_guard_decode_order(struct mu_span bytes, struct mu_arena *arena,
     struct mu_reader reader;
 
     mu_reader_init(&reader, bytes);
+    ret_order->has_claim = false;
     visit_order(&(struct mu_archive){.reader = &reader, .arena = arena}, ret_order);
     return !reader.has_failed;
 }
@@ -115,6 +122,7 @@ mu_guard_decode_report(struct mu_span bytes, struct mu_arena *arena,
     struct mu_reader reader;
 
     mu_reader_init(&reader, bytes);
+    ret_report->has_lost_race = false;
     visit_report(&(struct mu_archive){.reader = &reader, .arena = arena}, ret_report);
     return !reader.has_failed;
 }

@@ -59,6 +59,9 @@ struct mu_guard_order {
     uint64_t lease_id; /* Under which musterd has confirmed its view; 0: none. */
     struct mu_guard_revocation revocations[MU_MEMBERS_COUNT_MAX];
     uint32_t revocations_count;
+
+    /* The node claims the takeover; see muster-protocol(7). An older musterd does not send this. */
+    bool has_claim;
 };
 
 enum mu_guard_state {
@@ -105,6 +108,10 @@ struct mu_guard_report {
     enum mu_guard_timing timing; /* That 'wait_ms' allows for. */
     const char *silent_links;    /* Like 'missing', for each address without an answer of a voter
                                     that answers at another one. */
+
+    /* The lease has lapsed, and a node that is still alive claims the takeover. An older guard does
+     * not send this. */
+    bool has_lost_race;
 };
 
 /* Each encodes on 'arena'. */

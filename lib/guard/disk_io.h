@@ -39,6 +39,7 @@ struct mu_guard_heartbeat {
     uint64_t session; /* These two are never the same in two writes. */
     uint64_t counter;
     struct mu_guard_binding binding;
+    bool has_claim; /* The node claims the takeover; see muster-protocol(7). */
 };
 
 struct mu_guard_disk_pill {

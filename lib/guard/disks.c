@@ -96,7 +96,7 @@ mu_guard_disks_submit_io(struct mu_guard *guard)
             .node = terms->voters[mu_guard_find_voter(terms, terms->self_id)].name,
             .has_heartbeat = disk->is_beating,
             .heartbeat = {terms->self_id, guard->session, disk->number,
-                          mu_guard_arming_get_binding(guard)},
+                          mu_guard_arming_get_binding(guard), guard->policy.has_claim},
             .clears_mailbox = disk->is_clearing};
         /* Of two nodes that fence each other, the one that was poisoned first gives up. */
         if (disk->is_beating) {
@@ -178,6 +178,11 @@ heartbeats_record(struct mu_guard *guard, struct mu_guard_disk *disk,
         }
         if (beat->changed_ms == 0 || beat->row.heartbeat.session != row->heartbeat.session ||
             beat->row.heartbeat.counter != row->heartbeat.counter) {
+            /* The first read can show the last heartbeat of a dead node. */
+            if (beat->changed_ms != 0 && row->heartbeat.has_claim &&
+                row->heartbeat.node_id != terms->self_id) {
+                mu_guard_holder_note_claim(guard, guard->now_ms);
+            }
             beat->changed_ms = guard->now_ms;
         }
         beat->row = *row;

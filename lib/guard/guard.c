@@ -161,6 +161,10 @@ musterd_order_handle(struct mu_guard *guard, const struct mu_guard_order *order)
     if (!order || !policy->is_connected) {
         guard->report_id = 0;
     }
+    if (order && order->has_claim && !policy->has_claim) {
+        mu_guard_holder_renew_now(guard);
+    }
+    policy->has_claim = order && order->has_claim;
     policy->is_connected = order != NULL;
     policy->order_number = order ? order->number : 0;
     policy->may_drop = order && order->has_policy && order->may_drop;

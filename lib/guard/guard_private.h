@@ -28,6 +28,7 @@ struct mu_guard_policy {
     bool is_start_clean;
     enum mu_guard_action action;
     bool may_drop;
+    bool has_claim;
     enum mu_guard_work work;
     uint64_t lease_id;
     struct mu_guard_terms terms;
@@ -63,6 +64,8 @@ struct mu_guard_peer {
 
 struct mu_guard_peers {
     uint64_t challenges_count;
+    uint32_t claimant_id; /* The holder that has last claimed the takeover, and when. */
+    int64_t claimed_ms;
     uint32_t count;
     struct mu_guard_peer items[MU_GUARD_PEERS_MAX];
 };
@@ -84,6 +87,7 @@ struct mu_guard_holder {
     int64_t stamp_ms; /* Of the newest round of renewals. */
     int64_t due_ms;   /* An extra round is due then. */
     int64_t hurry_ms; /* Until then rounds are frequent. */
+    int64_t yield_ms; /* Until then the claim of another node counts. */
     bool is_in_danger;
     uint64_t danger_id;                              /* A digest of the last DANGER text. */
     struct mu_guard_link links[MU_GUARD_VOTERS_MAX]; /* Indexed like the voters. */
@@ -288,6 +292,8 @@ bool mu_guard_voter_is_needed(const struct mu_guard *guard);
 /* holder.c */
 void mu_guard_holder_handle_reply(struct mu_guard *guard, const struct mu_guard_packet *reply,
                                   const struct mu_guard_address *from);
+/* Records that another node claimed the takeover at 'at_ms'. */
+void mu_guard_holder_note_claim(struct mu_guard *guard, int64_t at_ms);
 /* Acts on a deadline that has passed. Comes before anything that could extend it. */
 void mu_guard_holder_check_expiry(struct mu_guard *guard);
 /* Returns when that check ends the current lease. */

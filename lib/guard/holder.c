@@ -169,6 +169,15 @@ mu_guard_holder_track_workload(struct mu_guard *guard)
     }
 }
 
+/* A claim outlasts a restart of the claimant's guard, and the rejoin at the end of a split. */
+void
+mu_guard_holder_note_claim(struct mu_guard *guard, int64_t at_ms)
+{
+    if (at_ms + MU_GUARD_REJOIN_MS > guard->holder.yield_ms) {
+        guard->holder.yield_ms = at_ms + MU_GUARD_REJOIN_MS;
+    }
+}
+
 static void
 link_update(struct mu_guard *guard, struct mu_guard_link *link, const struct mu_guard_packet *reply)
 {
@@ -177,6 +186,9 @@ link_update(struct mu_guard *guard, struct mu_guard_link *link, const struct mu_
     }
     if (reply->is_recorded && reply->stamp_ms > link->recorded_ms) {
         link->recorded_ms = reply->stamp_ms;
+    }
+    if (reply->has_claim) {
+        mu_guard_holder_note_claim(guard, reply->stamp_ms);
     }
     if (reply->stamp_ms < link->replied_ms) {
         return;
@@ -287,6 +299,7 @@ renewal_round_send(struct mu_guard *guard)
         .session = guard->session,
         .stamp_ms = guard->now_ms,
         .lease_id = is_bound && mu_guard_has_lease(guard) ? guard->memory.lease_id : 0,
+        .has_claim = guard->policy.has_claim,
         .binding = mu_guard_arming_get_binding(guard),
         .set_id = mu_guard_voter_set_digest(terms)};
 

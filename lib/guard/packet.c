@@ -67,6 +67,10 @@ visit_packet(struct mu_archive *archive, struct mu_guard_packet *packet)
     } else if (packet->type == MU_GUARD_REPLY) {
         visit_reply(archive, packet);
     }
+    if (packet->type != MU_GUARD_WRONG_KEY &&
+        (!archive->reader || archive->reader->size > CODE_SIZE)) {
+        mu_archive_bool(archive, &packet->has_claim);
+    }
     return magic == MAGIC;
 }
 

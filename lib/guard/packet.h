@@ -66,6 +66,9 @@ struct mu_guard_packet {
     uint64_t challenge;
     struct mu_guard_entry entries[MU_GUARD_ENTRIES_MAX];
     uint32_t entries_count;
+    /* In a RENEW, the holder claims the takeover; in a REPLY, another node does. An older guard
+     * does not send this. */
+    bool has_claim;
 
     /* RENEW. */
     struct mu_guard_binding binding;

@@ -36,6 +36,7 @@ enum {
     HEARTBEAT_SET = 48,
     HEARTBEAT_WAIT = 56,
     HEARTBEAT_NODE = 64,
+    HEARTBEAT_CLAIM = 68, /* An older guard writes zero here. */
     HEARTBEAT_CHECKSUM = MU_SBD_RECORD_SIZE - 8,
 };
 
@@ -177,6 +178,7 @@ heartbeat_encode(const struct mu_sbd_header *header, const struct mu_sbd_slot *s
     put64(sector + HEARTBEAT_SET, slot->heartbeat.binding.set_id);
     put64(sector + HEARTBEAT_WAIT, (uint64_t)slot->heartbeat.binding.wait_ms);
     put32(sector + HEARTBEAT_NODE, slot->heartbeat.node_id);
+    sector[HEARTBEAT_CLAIM] = slot->heartbeat.has_claim;
     put64(sector + HEARTBEAT_CHECKSUM, mu_digest_of(sector, HEARTBEAT_CHECKSUM).low);
 }
 
@@ -199,6 +201,7 @@ heartbeat_decode(const struct mu_sbd_header *header, const unsigned char *sector
         .node_id = get32(sector + HEARTBEAT_NODE),
         .session = get64(sector + HEARTBEAT_SESSION),
         .counter = get64(sector + HEARTBEAT_COUNTER),
+        .has_claim = sector[HEARTBEAT_CLAIM] == 1,
         .binding = {get64(sector + HEARTBEAT_BINDING), get64(sector + HEARTBEAT_SET),
                     (int64_t)get64(sector + HEARTBEAT_WAIT)}};
     return MU_SBD_HEARTBEAT_VALID;

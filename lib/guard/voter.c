@@ -169,6 +169,9 @@ mu_guard_voter_handle_renewal(struct mu_guard *guard, const struct mu_guard_pack
     *ret_reply = *renew;
     ret_reply->type = MU_GUARD_REPLY;
     ret_reply->is_leaving = guard->leave_ms != 0;
+    ret_reply->has_claim =
+        guard->policy.has_claim || (guard->peers.claimant_id != peer->id &&
+                                    mu_guard_is_timestamp_fresh(guard, guard->peers.claimed_ms));
     if (renew->session != peer->session && renew->challenge != peer->challenge) {
         ret_reply->grant = MU_GUARD_CHALLENGED;
         ret_reply->challenge = peer->challenge;
@@ -189,6 +192,10 @@ mu_guard_voter_handle_renewal(struct mu_guard *guard, const struct mu_guard_pack
     } else if (renew->stamp_ms < peer->stamp_ms ||
                guard->now_ms - peer->last_received_ms > COPY_MS) {
         return false;
+    }
+    if (renew->has_claim) {
+        guard->peers.claimant_id = peer->id;
+        guard->peers.claimed_ms = guard->now_ms;
     }
     peer->lease_id = renew->lease_id != 0 ? renew->lease_id : peer->lease_id;
     peer->may_leave = renew->may_leave;

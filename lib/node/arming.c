@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "node/core_private.h"
 #include "node/work.h"
@@ -13,6 +14,8 @@ static const size_t ARENA_SIZE_MAX = 16 << 20;
 static const int64_t POLICY_MS = 1000;
 /* Deriving the work reads the whole history, so a burst of results shares one pass. */
 static const int64_t WORK_MS = 100;
+/* A daemon that restarts alone has so long to load its state and to fence the other node again. */
+static const int64_t RESUME_MS = 60000;
 
 void
 mu_arming_init(struct mu_core *core)
@@ -71,6 +74,7 @@ void
 mu_arming_on_guard_report(struct mu_core *core, const struct mu_guard_report *report)
 {
     struct mu_core_arming *arming = &core->arming;
+    const bool had_lost_race = mu_arming_has_lost_race(core);
     struct mu_guard_report *copy;
 
     if (!arming->is_connected) {
@@ -88,6 +92,11 @@ mu_arming_on_guard_report(struct mu_core *core, const struct mu_guard_report *re
                                             &arming->report_arena, copy)
                          ? copy
                          : NULL;
+    if (!had_lost_race && mu_arming_has_lost_race(core)) {
+        mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_SELF,
+                      "the lease of this node has expired, and the other node has accepted changes "
+                      "alone; fencing of that node is deferred while it is alive");
+    }
 }
 
 /* ---- Policy ---- */
@@ -266,6 +275,14 @@ mu_arming_may_have_been_fenced(const struct mu_core *core)
             (report->has_lapsed && report->lease_id != core->arming.lease_id));
 }
 
+bool
+mu_arming_has_lost_race(const struct mu_core *core)
+{
+    return core->arming.report && core->arming.report->has_lost_race &&
+           core->state.members_count == 1 && mu_state_count_voters(&core->state) == 2 &&
+           mu_state_level(&core->state) >= MU_FEATURE_DEFERRED_FENCING;
+}
+
 /* Only a connected guard binds, and only after an order with NONE. The first such order follows the
  * first report, which shows whether the guard wants to bind. */
 static bool
@@ -364,6 +381,22 @@ lease_confirm(struct mu_core *core)
     arming->lease_id = report->lease_id;
 }
 
+/* The cluster's own changes do not count: a node without a network makes them too, and would then
+ * keep services that no client can reach. A new daemon assumes that its predecessor has changed
+ * something alone. */
+static void
+replication_track(struct mu_core *core)
+{
+    if (core->state.members_count > 1) {
+        core->arming.is_replicated |= core->state.is_complete;
+    } else if (core->arming.is_replicated && core->state.proposal.is_present) {
+        core->arming.is_replicated =
+            !MU_ANY(one, core->outbox.entries.items, core->outbox.entries.count,
+                    one->client != 0 && !one->is_scheduled && !one->is_done &&
+                        (one->type == MU_MSG_CONFIG || one->type == MU_MSG_JOBS));
+    }
+}
+
 void
 mu_arming_refresh_lease(struct mu_core *core)
 {
@@ -374,6 +407,7 @@ mu_arming_refresh_lease(struct mu_core *core)
     arming->was_complete &= core->state.had_quorum;
     if (core->phase == MU_CORE_ACTIVE) {
         arming->was_complete |= core->state.is_complete;
+        replication_track(core);
         policy_update(core);
         lease_confirm(core);
     }
@@ -459,6 +493,21 @@ reset_action_choose(const struct mu_core *core)
     return is_off ? MU_GUARD_OFF : MU_GUARD_REBOOT;
 }
 
+static struct mu_instant
+resume_deadline(const struct mu_core *core)
+{
+    return mu_instant_after(core->membership.ring_started, RESUME_MS);
+}
+
+/* A node that cannot continue must not keep the other node waiting for ever. */
+static bool
+claims_takeover(const struct mu_core *core)
+{
+    return !core->arming.is_replicated && core->nodelist_count == 2 &&
+           core->storage.promised_count == 1 && core->membership.is_quorate &&
+           (may_drop_bindings(core) || !mu_instant_is_due(resume_deadline(core), core->now));
+}
+
 /* To be disarmed is always safe, so a node that leaves its resources needs no quorum for it. */
 static void
 guard_order_update(struct mu_core *core)
@@ -470,12 +519,15 @@ guard_order_update(struct mu_core *core)
     bool is_wanted = has_policy && arming->policy.is_covered && order->terms.voters_count > 0 &&
                      !mu_arming_find_exemption(core);
     bool is_droppable = has_policy && may_drop_bindings(core);
+    bool has_claim = claims_takeover(core);
     enum mu_guard_action action =
         has_policy && arming->policy.is_on ? reset_action_choose(core) : order->action;
 
     arming->is_order_changed |= order->has_policy != has_policy || order->is_wanted != is_wanted ||
                                 order->may_drop != is_droppable || order->work != arming->work ||
-                                order->lease_id != arming->lease_id || order->action != action;
+                                order->lease_id != arming->lease_id || order->action != action ||
+                                order->has_claim != has_claim;
+    order->has_claim = has_claim;
     order->action = action;
     order->has_policy = has_policy;
     order->is_wanted = is_wanted;
@@ -519,7 +571,11 @@ mu_arming_update_guard(struct mu_core *core)
 struct mu_instant
 mu_arming_deadline(const struct mu_core *core)
 {
-    return is_workload_stale(core) ? core->arming.work_due : MU_INSTANT_NEVER;
+    const bool is_resuming = core->arming.order && core->arming.order->has_claim &&
+                             !mu_instant_is_due(resume_deadline(core), core->now);
+
+    return mu_instant_min(is_workload_stale(core) ? core->arming.work_due : MU_INSTANT_NEVER,
+                          is_resuming ? resume_deadline(core) : MU_INSTANT_NEVER);
 }
 
 void

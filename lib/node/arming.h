@@ -46,6 +46,7 @@ struct mu_core_arming {
     struct mu_instant work_due; /* It is not derived again before. */
     bool has_lacked_lease;      /* At some time since the current forced start. */
     bool was_complete;          /* The state has had all that was ever acknowledged. */
+    bool is_replicated;         /* Another node is known to have every change of a client. */
 
     uint64_t awaited_lease_id; /* For which a message is on its way round the ring. */
     uint64_t lease_id;         /* Confirmed. */
@@ -85,6 +86,8 @@ bool mu_arming_admit_work(struct mu_core *core);
 bool mu_arming_is_armed(const struct mu_core *core);
 /* Returns whether another node might have fenced this one by its lease. */
 bool mu_arming_may_have_been_fenced(const struct mu_core *core);
+/* Returns whether this is one of two nodes, and the other one claims the takeover. */
+bool mu_arming_has_lost_race(const struct mu_core *core);
 /* Returns why a covered node is not to be armed at present, or null. */
 const char *mu_arming_find_exemption(const struct mu_core *core);
 

@@ -19,6 +19,8 @@
 static const int64_t LEASE_MS = 3000;
 /* Well within the default cluster-delay, by which a stop may exceed its timeout. */
 static const int64_t PROBE_FOR_STOP_MS = 10000;
+/* Well within the time by which the result of a fence agent may be late. */
+static const int64_t FENCE_EXTEND_MS = 2000;
 
 bool
 mu_core_is_deaf(const struct mu_core *core, struct mu_instant now)
@@ -502,6 +504,50 @@ fail_if_unarmed_remote(struct mu_core *core, const struct mu_state_fence *fence)
     mu_execution_report(core, &body);
 }
 
+/* An idle node survives its fencing by lease. If it then fenced the winner, it would continue
+ * without the changes and jobs that the winner has acknowledged since. */
+static bool
+is_fencing_of_winner(struct mu_core *core, uint64_t op_id, const char *action)
+{
+    const struct mu_state_fence *fence =
+        mu_arming_has_lost_race(core) ? mu_state_get_fence(&core->state, op_id) : NULL;
+    const struct mu_state_node *target =
+        fence ? mu_state_find_node(&core->state, fence->target_id) : NULL;
+
+    return target && mu_state_is_voter(target) && target->id != core->node_id &&
+           strcmp(action, "on") != 0;
+}
+
+/* The attempt starts over when the winner's claim ends, so an agent that has already powered the
+ * winner off still completes its reboot. */
+static void
+winner_fencing_defer(struct mu_core *core, struct mu_agents *agents)
+{
+    for (size_t i = 0; mu_arming_has_lost_race(core) && i < agents->execs.count; i++) {
+        const struct mu_core_exec *exec = &agents->execs.items[i];
+
+        if (exec->exec_id != 0 && exec->op_id != 0 && exec->kind == MU_CORE_EXEC_FENCE &&
+            is_fencing_of_winner(core, exec->op_id, exec->op.name)) {
+            mu_agents_add_op_id(core, &agents->deferred, exec->op_id);
+            mu_execution_cancel(core, core->node_id, exec->op_id);
+        }
+    }
+}
+
+/* A timeout would count as a failure, and the pause after several failures would delay the
+ * takeover if the winner dies. */
+static void
+deferred_fencing_extend(struct mu_core *core, uint64_t op_id)
+{
+    struct mu_body_extend body = {.op_id = op_id};
+
+    if (core->phase == MU_CORE_ACTIVE && mu_instant_is_due(core->execution.extend_due, core->now)) {
+        core->execution.extend_due = mu_instant_after(core->now, FENCE_EXTEND_MS);
+        (void)mu_outbox_send(core, MU_MSG_EXTEND, MU_LANE_RESULT,
+                             mu_body_encode(&core->scratch, mu_body_extend, &body));
+    }
+}
+
 void
 mu_execution_fence(struct mu_core *core, uint64_t op_id)
 {
@@ -526,6 +572,10 @@ mu_execution_fence(struct mu_core *core, uint64_t op_id)
     is_busy = is_device_busy(core, fence, attempt.device, &is_begun);
     if (is_begun) {
         return; /* It was said again while it waited. */
+    }
+    if (is_fencing_of_winner(core, op_id, attempt.action)) {
+        deferred_fencing_extend(core, op_id);
+        is_busy = true;
     }
     if (is_busy || !mu_execution_is_lease_fresh(core)) {
         mu_agents_add_op_id(core, &agents->deferred, op_id);
@@ -779,6 +829,7 @@ mu_execution_consider(struct mu_core *core, struct mu_agents *agents)
     if (core->phase == MU_CORE_ACTIVE) {
         mu_migration_retry_or_abort(core, agents);
     }
+    winner_fencing_defer(core, agents);
     if (agents->deferred.count > 0 && mu_execution_may_begin(core)) {
         deferred_retry(core, agents);
     }

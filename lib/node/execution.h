@@ -49,6 +49,7 @@ struct mu_core_execution {
     MU_VEC(struct mu_core_param_cache) memories;
     bool is_fenced;            /* We were, and still run: our work is ended. */
     struct mu_core_fenced fenced;
+    struct mu_instant extend_due; /* Of the next EXTEND for a deferred fencing; or 0. */
     uint64_t serial; /* Grows whenever the state's history may have changed. */
 };
 

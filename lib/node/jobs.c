@@ -80,6 +80,8 @@ mu_jobs_handle_request(struct mu_core *core, const struct mu_event_job *event)
     queued->client = event->client;
     queued->request = event->request;
     queued->is_request = true;
+    queued->is_scheduled =
+        entry.type == MU_JOB_ENTRY_SUBMIT && *entry.job.series && !entry.job.is_manual;
     queued->deadline = mu_instant_after(core->now, ANSWER_MS);
 }
 

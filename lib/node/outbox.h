@@ -63,6 +63,7 @@ struct mu_outbox_entry {
     bool is_delivered;      /* The newest sending, to ourselves. */
     bool is_doubtful;       /* Others may have taken an earlier sending. */
     bool is_batched;        /* A RESULT that can wait for the delivery of the previous batch. */
+    bool is_scheduled;      /* Submits a job for the timer of a schedule. */
     bool is_done;
     struct mu_instant sent; /* Or delivered. */
     struct mu_instant deadline; /* When the client is told; or NEVER. */

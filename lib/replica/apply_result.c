@@ -520,6 +520,7 @@ mu_apply_extend(struct mu_apply *apply, const struct mu_body_extend *body)
         is_from_executor(apply, pending->node_id)) {
         mu_runner_extend(apply->state, pending);
     }
+    mu_fence_extend(apply, body->op_id);
 }
 
 void

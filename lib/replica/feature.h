@@ -126,6 +126,8 @@ enum {
     MU_FEATURE_SILENT_QUORUM = 10,
     /* No live migration begins in a partition that is frozen for lack of quorum. */
     MU_FEATURE_FROZEN_MIGRATION = 10,
+    /* EXTEND also postpones the deadline of a fencing attempt. */
+    MU_FEATURE_DEFERRED_FENCING = 10,
     /* A confirmation that lets a half store changes starts a generation; see doubt.h. */
     MU_FEATURE_CONFIRMED_HALF = 10,
     /* A remote node that reports a newer connection is taken over, and does not count as down. */

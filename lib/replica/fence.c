@@ -563,6 +563,27 @@ attempt_wait_ms(const struct mu_state *state,
     return (others >= limit ? busy_ms : 0) + overtaken_busy_ms(state, fence->executor_id);
 }
 
+static int64_t
+attempt_deadline_ms(const struct mu_state *state, const struct mu_state_fence *fence,
+                    const struct mu_fence_attempt *attempt)
+{
+    return state->time_ms + attempt_wait_ms(state, fence, attempt->device) + attempt->delay_ms +
+           attempt->answer_ms + RESULT_SLACK_MS;
+}
+
+void
+mu_fence_extend(struct mu_apply *apply, uint64_t op_id)
+{
+    struct mu_state_fence *fence = mu_state_get_fence(apply->state, op_id);
+    struct mu_fence_attempt attempt;
+
+    if (fence && fence->state == MU_FENCE_RUNNING && fence->executor_id == apply->sender_id &&
+        mu_state_level(apply->state) >= MU_FEATURE_DEFERRED_FENCING &&
+        mu_fence_describe(apply->state, fence, apply->scratch, &attempt)) {
+        fence->due_ms = attempt_deadline_ms(apply->state, fence, &attempt);
+    }
+}
+
 /* A look at the device that is under way there waits until it is free again: it is
  * not late because of that. */
 static void
@@ -647,9 +668,7 @@ attempt_begin(struct mu_apply *apply, struct mu_state_fence *fence)
         return;
     }
     fence->state = MU_FENCE_RUNNING;
-    fence->due_ms = state->time_ms +
-                    attempt_wait_ms(state, fence, attempt.device) +
-                    attempt.delay_ms + attempt.answer_ms + RESULT_SLACK_MS;
+    fence->due_ms = attempt_deadline_ms(state, fence, &attempt);
     flights_delay(state, fence);
     if (may_run_agent(state, &step)) {
         struct mu_outcome *outcome = mu_apply_add(apply, MU_OUTCOME_FENCE);

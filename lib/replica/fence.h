@@ -66,6 +66,9 @@ bool mu_fence_any_pending(const struct mu_state *state);
  * attempt that was called off; 0: not any more. The node is given no work meanwhile. */
 int64_t mu_fence_late_ms(const struct mu_state *state, uint32_t target_id);
 
+/* Restarts the timeout of an attempt that its executor, the sender, has deferred. */
+void mu_fence_extend(struct mu_apply *apply, uint64_t op_id);
+
 /* Takes attempts away from executors that are gone. */
 void mu_fence_reassign(struct mu_apply *apply);
 
