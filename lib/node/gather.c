@@ -244,6 +244,29 @@ is_pair(const struct mu_core *core)
     return core->nodelist_count == 2;
 }
 
+/* Returns whether 'a' has continued alone, while 'b' is still trying to fence it. */
+static bool
+has_won_split(const struct mu_core *core, const struct mu_body_hello *a,
+              const struct mu_body_hello *b)
+{
+    return is_pair(core) && hellos_level(core) >= MU_FEATURE_SPLIT_WINNER &&
+           ((a->state_view | b->state_view) & MU_HELLO_NO_QUORUM) == 0 && a->promised_count == 1 &&
+           a->promised_epoch == a->state_epoch && a->durable_epoch == a->state_epoch &&
+           b->promised_epoch < a->promised_epoch &&
+           mu_state_epoch_generation(a->state_epoch) == mu_state_epoch_generation(b->state_epoch);
+}
+
+static bool
+state_precedes(const struct mu_core *core, const struct mu_core_hello *a,
+               const struct mu_core_hello *b)
+{
+    if (has_won_split(core, &b->body, &a->body)) {
+        return false;
+    }
+    return has_won_split(core, &a->body, &b->body) || hello_is_newer(&a->body, &b->body) ||
+           (!hello_is_newer(&b->body, &a->body) && a->node_id < b->node_id);
+}
+
 /* A half that has regained quorum counts epochs without promising them. Only the promises of its
  * nodes show whether 'disk' has written in an epoch that the half has missed. */
 static bool
@@ -478,8 +501,7 @@ source_choose(const struct mu_core *core)
          * many epochs it has begun since. */
         if (at->body.is_hot &&
             (at->body.state_index & ~MU_HELLO_PROPOSED) >= index &&
-            (!hot || hello_is_newer(&at->body, &hot->body) ||
-             (!hello_is_newer(&hot->body, &at->body) && at->node_id < hot->node_id))) {
+            (!hot || state_precedes(core, at, hot))) {
             hot = at;
         }
     }

@@ -124,6 +124,8 @@ enum {
     MU_FEATURE_WIDE_LIMITS = 10,
     /* Down voters are doubted while quorum rests on nodes without a daemon; see doubt.h. */
     MU_FEATURE_SILENT_QUORUM = 10,
+    /* Two nodes merge with the state of the one that has fenced the other. */
+    MU_FEATURE_SPLIT_WINNER = 10,
     /* No live migration begins in a partition that is frozen for lack of quorum. */
     MU_FEATURE_FROZEN_MIGRATION = 10,
     /* EXTEND also postpones the deadline of a fencing attempt. */
