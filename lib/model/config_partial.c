@@ -12,9 +12,8 @@ static const char DETAILS[] =
     "alerts constraints fencing-topology op_defaults operations tags utilization";
 
 /* These define guest nodes, or keep the cluster away from a resource. */
-static const char KEPT_META[] =
-    "clone-max clone-node-max container globally-unique "
-    "is-managed maintenance remote-addr remote-node remote-port";
+static const char KEPT_META[] = "clone-max clone-node-max container globally-unique "
+                                "is-managed maintenance remote-addr remote-node remote-port";
 
 static bool
 is_inside(const struct mu_doc_element *element, const char *name)
@@ -57,6 +56,7 @@ references_restore(struct mu_arena *arena, struct mu_doc_element *properties,
 
         if (id && mu_names_is_among(mu_doc_name(element), "nvpair rule") &&
             !mu_doc_get(element, "id-ref") && mu_index_add(&ids, id, (uint32_t)targets.count)) {
+            /* NOLINTNEXTLINE(bugprone-sizeof-expression): the items are pointers. */
             *mu_vec_add(arena, &targets) = element;
         }
     }

@@ -616,7 +616,7 @@ outcome_settle(struct mu_core *core, const struct mu_outcome *outcome)
         mu_links_reconcile(core, outcome->node_id);
         break;
     case MU_OUTCOME_RESERVED:
-        mu_reservation_add(&core->storage.reservation, outcome->index, outcome->node_id);
+        mu_storage_on_reserved(core, outcome->index, outcome->node_id);
         break;
     case MU_OUTCOME_TRACE:
         effect = mu_core_add(core, MU_EFFECT_TRACE);

@@ -1292,6 +1292,12 @@ promised_send(struct mu_core *core)
 }
 
 void
+mu_storage_on_reserved(struct mu_core *core, uint64_t epoch, uint32_t node_id)
+{
+    mu_reservation_add(&core->storage.reservation, epoch, node_id);
+}
+
+void
 mu_storage_consider(struct mu_core *core)
 {
     struct promise promise;

@@ -119,6 +119,8 @@ void mu_storage_on_view(struct mu_core *core);
 void mu_storage_compare(struct mu_core *core);
 /* Discards the result of that comparison: the state is replaced. */
 void mu_storage_reset(struct mu_core *core);
+/* A member has reported a tentative promise. */
+void mu_storage_on_reserved(struct mu_core *core, uint64_t epoch, uint32_t node_id);
 /* Stores what must be on disk for the current view. Called after every event
  * while active. */
 void mu_storage_consider(struct mu_core *core);

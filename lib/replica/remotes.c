@@ -121,8 +121,8 @@ is_connection_removed(const struct mu_state *state, const struct mu_state_node *
 
     return !resource ||
            (!mu_config_is_connection(resource->provider, resource->type) &&
-            state->config->options.stop_removed_resources &&
-            node->state != MU_NODE_STATE_DOWN && node->state != MU_NODE_STATE_UNCLEAN &&
+            state->config->options.stop_removed_resources && node->state != MU_NODE_STATE_DOWN &&
+            node->state != MU_NODE_STATE_UNCLEAN &&
             mu_state_level(state) >= MU_FEATURE_REPLACED_CONNECTION);
 }
 

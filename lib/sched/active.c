@@ -79,6 +79,7 @@ mu_active_add(struct mu_sched *sched, struct mu_sched_resource *resource, uint32
     }
     *mu_vec_add(sched->arena, &resource->running_on) = node;
     if (resource->kind == MU_RESOURCE_PRIMITIVE) {
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): the items are pointers. */
         *mu_vec_add(sched->arena, &sched->nodes[node].running) = resource;
         if (resource->priority != 0 && !has_failed) {
             priority_add(sched, &sched->nodes[node],
