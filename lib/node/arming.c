@@ -93,9 +93,10 @@ mu_arming_on_guard_report(struct mu_core *core, const struct mu_guard_report *re
                          ? copy
                          : NULL;
     if (!had_lost_race && mu_arming_has_lost_race(core)) {
-        mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_SELF,
-                      "the lease of this node has expired, and the other node has accepted changes "
-                      "alone; fencing of that node is deferred while it is alive");
+        mu_core_trace(
+            core, MU_TRACE_WARNING, MU_TOPIC_SELF,
+            "the lease of this node has expired, and the other node has accepted changes "
+            "alone; fencing of that node is deferred while it is alive; to take over without those changes, run \"muster node fence\" here");
     }
 }
 
@@ -499,13 +500,24 @@ resume_deadline(const struct mu_core *core)
     return mu_instant_after(core->membership.ring_started, RESUME_MS);
 }
 
+/* In a ring with the other node, the HELLOs decide. An unclean node needs to be fenced. */
+static bool
+may_resume(const struct mu_core *core)
+{
+    const struct mu_state_node *self = mu_state_find_node(&core->state, core->node_id);
+
+    return core->membership.ring_nodes_count == 1 &&
+           !(core->phase == MU_CORE_ACTIVE && self && self->state == MU_NODE_STATE_UNCLEAN) &&
+           !mu_instant_is_due(resume_deadline(core), core->now);
+}
+
 /* A node that cannot continue must not keep the other node waiting for ever. */
 static bool
 claims_takeover(const struct mu_core *core)
 {
     return !core->arming.is_replicated && core->nodelist_count == 2 &&
            core->storage.promised_count == 1 && core->membership.is_quorate &&
-           (may_drop_bindings(core) || !mu_instant_is_due(resume_deadline(core), core->now));
+           (may_drop_bindings(core) || may_resume(core));
 }
 
 /* To be disarmed is always safe, so a node that leaves its resources needs no quorum for it. */

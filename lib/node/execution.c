@@ -505,7 +505,7 @@ fail_if_unarmed_remote(struct mu_core *core, const struct mu_state_fence *fence)
 }
 
 /* An idle node survives its fencing by lease. If it then fenced the winner, it would continue
- * without the changes and jobs that the winner has acknowledged since. */
+ * without the changes and jobs that the winner has acknowledged since. A user can request that. */
 static bool
 is_fencing_of_winner(struct mu_core *core, uint64_t op_id, const char *action)
 {
@@ -515,7 +515,7 @@ is_fencing_of_winner(struct mu_core *core, uint64_t op_id, const char *action)
         fence ? mu_state_find_node(&core->state, fence->target_id) : NULL;
 
     return target && mu_state_is_voter(target) && target->id != core->node_id &&
-           strcmp(action, "on") != 0;
+           strcmp(action, "on") != 0 && !mu_state_get_attribute(target, "terminate");
 }
 
 /* The attempt starts over when the winner's claim ends, so an agent that has already powered the
