@@ -60,7 +60,7 @@ REGRESSIONS = (
     197679,  # A migration continues without a probe of its target.
     400029, 400200,  # The members of a group are not colocated.
     18009042,  # A failed demote blocks on an unclean node.
-    18007996,  # An unmanaged group is promoted in part.
+    18007996, 20002919,  # A group has an unmanaged promoted member.
     10007716,  # The order of the sum matters.
 )
 

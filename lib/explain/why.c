@@ -131,6 +131,9 @@ heeds_wishes(const struct mu_why *why, uint32_t instance, uint32_t asked)
                 reason->score == why->plan->instances[from].promotion) {
                 return false; /* It stays what it is, unless it is a group with mixed roles. */
             }
+            if (reason->kind == MU_REASON_UNMANAGED && reason->score > 0) {
+                return true; /* No location counts, so the wishes have changed its score. */
+            }
             sum = mu_score_add(sum, mu_why_score(reason, node));
         }
     }
