@@ -110,3 +110,14 @@ mu_active_add(struct mu_sched *sched, struct mu_sched_resource *resource, uint32
         mu_active_add(sched, resource->parent, node, false);
     }
 }
+
+void
+mu_active_add_known(struct mu_sched_resource *resource, uint32_t node)
+{
+    for (; resource; resource = resource->parent) {
+        mu_state_add_node(resource->known, node);
+        if (resource->is_unique) {
+            break;
+        }
+    }
+}

@@ -165,7 +165,7 @@ flight_count(struct mu_sched *sched, const struct mu_status_flight *flight)
         resource->pending_node = flight->node;
     }
     if (replaces_probe(resource, flight)) {
-        mu_history_add_known(resource, flight->node);
+        mu_active_add_known(resource, flight->node);
     }
     if (verb == MU_VERB_START) {
         active_count(sched, resource, flight->node, MU_ROLE_STARTED);

@@ -1023,17 +1023,6 @@ recurring_note(struct mu_history *history)
     }
 }
 
-void
-mu_history_add_known(struct mu_sched_resource *resource, uint32_t node)
-{
-    for (; resource; resource = resource->parent) {
-        mu_state_add_node(resource->known, node);
-        if (resource->is_unique) {
-            break;
-        }
-    }
-}
-
 static void
 answer_apply(struct mu_history *history, enum mu_answer answer)
 {
@@ -1141,7 +1130,7 @@ state_apply(struct mu_history *history)
     enum mu_answer answer = history->answer;
 
     if (resource->role != MU_ROLE_UNKNOWN) {
-        mu_history_add_known(resource, history->node);
+        mu_active_add_known(resource, history->node);
     }
     if (resource->role > MU_ROLE_STOPPED && !node->is_online &&
         !node->is_in_maintenance && resource->is_managed) {
@@ -1298,7 +1287,7 @@ resource_replay(struct mu_sched *sched, uint32_t node, uint32_t at)
         mu_location_read_lock(sched, node, history.resource, known);
     }
     if (known->is_blocked && known->ops_count > 0) {
-        mu_history_add_known(history.resource, node);
+        mu_active_add_known(history.resource, node);
         return;
     }
     if (mu_inactive_history_replay(sched, history.resource)) {

@@ -13,10 +13,6 @@
 /* Replays everything. */
 void mu_history_run(struct mu_sched *sched);
 
-/* Records that the state of 'resource' on 'node' is known, or will be: of what
- * is not unique, what is known of one instance is known of all. */
-void mu_history_add_known(struct mu_sched_resource *resource, uint32_t node);
-
 /* Raises the role to that of an active resource. */
 void mu_history_set_active(struct mu_sched_resource *resource);
 

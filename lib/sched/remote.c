@@ -3,9 +3,9 @@
 
 #include "model/lookup.h"
 #include "sched/action.h"
+#include "sched/active.h"
 #include "sched/bundle.h"
 #include "sched/explain.h"
-#include "sched/history.h"
 #include "sched/node_state.h"
 #include "sched/score.h"
 #include "sched/setup.h"
@@ -354,7 +354,7 @@ successor_defer(struct mu_sched *sched, const struct mu_sched_resource *connecti
         mu_score_ban(sched, service, &(struct mu_plan_reason){.kind = MU_REASON_LEAVING});
         for (uint32_t node = 0; node < sched->nodes_count; node++) {
             if (!sched->nodes[node].is_remote) {
-                mu_history_add_known(service, node);
+                mu_active_add_known(service, node);
             }
         }
     }

@@ -20,7 +20,6 @@
 #include "sched/assign.h"
 #include "sched/bundle.h"
 #include "sched/explain.h"
-#include "sched/history.h"
 #include "sched/score.h"
 
 static void
@@ -1088,7 +1087,8 @@ static struct mu_sched_resource *
 former_name_adopt(struct mu_sched_resource *instance, const struct mu_status_node *node,
                   const char *name)
 {
-    if (strcmp(instance->name, name) != 0 && mu_history_find(node, instance->name)) {
+    if (strcmp(instance->name, name) != 0 &&
+        MU_ANY(one, node->resources, node->resources_count, strcmp(one->id, instance->name) == 0)) {
         return NULL;
     }
     instance->name = instance->known_as = name;
