@@ -45,10 +45,8 @@ state_index(const struct mu_state *state)
 {
     const uint64_t sequence = mu_state_sequence(state);
     const bool is_minority =
-        !state->is_quorate || (state->epoch != mu_state_epoch_known(state->epoch) &&
-                               mu_state_level(state) >= MU_FEATURE_RESERVATION);
-    const bool is_uncommitted = sequence > 0 && is_minority && state->complete_epoch == 0 &&
-                                mu_state_level(state) >= MU_FEATURE_MISSED_BOOT;
+        !state->is_quorate || state->epoch != mu_state_epoch_known(state->epoch);
+    const bool is_uncommitted = sequence > 0 && is_minority && state->is_unconfirmed;
 
     if (state->proposal.is_present) {
         return state->proposal.index | MU_HELLO_PROPOSED;

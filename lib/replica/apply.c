@@ -527,6 +527,7 @@ mu_apply_completeness(struct mu_apply *apply)
         (is_majority || (promised == state->members_count &&
                          mu_apply_may_complete(state)));
     complete_epoch_update(state);
+    state->is_unconfirmed &= !state->is_complete && mu_state_level(state) >= MU_FEATURE_RESERVATION;
     mu_apply_ask_members(state, false);
     mu_apply_settle_proposal(apply);
     mu_apply_jobs_propose(apply);

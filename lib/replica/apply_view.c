@@ -410,6 +410,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
         mu_doubt_resume_confirmation(apply);
     }
     mu_fence_reassign(apply);
+    state->is_unconfirmed |= view->is_cold;
     mu_apply_completeness(apply);
     view_trace(apply, view);
     mu_apply_touch(apply);

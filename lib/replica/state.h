@@ -504,6 +504,7 @@ struct mu_state {
     uint64_t superseded_index;    /* The older configuration of an unfenced voter, or 0. */
     uint64_t complete_epoch;      /* The newest in which this state was complete. */
     uint64_t complete_view;       /* The number of the newest such view. */
+    bool is_unconfirmed;          /* No view has been complete since its cold start. */
     struct mu_state_unproven unproven;
     struct mu_state_duration *durations;
     uint32_t durations_count;

@@ -660,6 +660,7 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     }
     if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_SILENT_QUORUM)) {
         mu_archive_u64(archive, &state->complete_view);
+        mu_archive_bool(archive, &state->is_unconfirmed);
         for (uint32_t i = 0; i < state->nodes_count; i++) {
             if (mu_state_is_voter(&state->nodes[i])) {
                 mu_archive_bool(archive, &state->nodes[i].is_doubted);
