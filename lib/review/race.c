@@ -194,6 +194,18 @@ has_former_agent(const struct mu_state *state, const char *resource)
                                mu_removed_is_former_agent(state, one));
 }
 
+/* The agents of a removed resource take turns; see mu_removed_presume_next_agent(). */
+static bool
+has_several_agents(const struct mu_state *state, const char *resource)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; state && i < state->removed_count; i++) {
+        count += mu_text_equal(state->removed[i].resource, resource);
+    }
+    return count > 1;
+}
+
 /* Only a new plan continues after a former agent, a cleared history or a failure with a back-off.
  */
 static bool
@@ -203,7 +215,7 @@ needs_next_plan(const struct mu_state *state, const struct mu_plan_step *step,
     const struct mu_config *config = step->snapshot->config;
 
     if (action->primitive == MU_PLAN_NONE) {
-        return false;
+        return action->task == MU_TASK_DELETE && has_several_agents(state, action->op.resource);
     }
     if (action->kind == MU_ACTION_RESOURCE && action->task == MU_TASK_MONITOR) {
         return action->op.interval_ms == 0 && has_former_agent(state, action->op.resource);
