@@ -20,7 +20,7 @@
  *                          it asks for the same one with an option more: a
  *                          property, a meta attribute, or pcmk_... of a device
  *   revise NODE COUNT SIZE it makes so many revisions, each with SIZE bytes of padding
- *   agent NODE|all RESOURCE|all OP slow SECONDS|hang|fail [CODE]|disks|ok
+ *   agent NODE|all RESOURCE|all OP slow SECONDS|hang|fail [CODE]|missing|disks|ok
  *                          how such operations go from now on; the operation
  *                          "fence" means what a device does to power, or, with
  *                          "disks", to the disks of a node that runs on
@@ -706,6 +706,8 @@ set_agent(struct script *script, char **words, unsigned count)
         trouble.duration_us = seconds_of(script, words[5]);
     } else if (strcmp(words[4], "hang") == 0) {
         trouble.kind = MU_SIM_TROUBLE_HANG;
+    } else if (strcmp(words[4], "missing") == 0) {
+        trouble.kind = MU_SIM_TROUBLE_MISSING;
     } else if (strcmp(words[4], "fail") == 0) {
         trouble.kind = MU_SIM_TROUBLE_FAIL;
         trouble.rc = count > 5 ? (int32_t)strtol(words[5], NULL, 10) : 0;

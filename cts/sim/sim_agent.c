@@ -339,6 +339,11 @@ draw_fate(struct mu_sim *sim, struct mu_sim_op *op)
             op->failure_rc = 0; /* Of these it is said only where it is true. */
         }
         break;
+    case MU_SIM_TROUBLE_MISSING:
+        op->will_work = false;
+        op->end = MU_OP_END_NOT_INSTALLED;
+        op->failure_rc = MU_RC_NOT_INSTALLED;
+        break;
     case MU_SIM_TROUBLE_DISKS:
         op->takes_disks = true;
         break;

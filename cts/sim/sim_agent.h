@@ -51,6 +51,7 @@ enum mu_sim_trouble_kind {
     MU_SIM_TROUBLE_HANG, /* Runs into its timeout. */
     MU_SIM_TROUBLE_FAIL, /* Fails. */
     MU_SIM_TROUBLE_DISKS, /* Fencing takes a node's disks, not its power. */
+    MU_SIM_TROUBLE_MISSING, /* The agent is not installed. */
 };
 
 /* Something is wrong with operations of one name for a while. */

@@ -178,6 +178,15 @@ is_definition_lost(struct mu_sim *sim, uint32_t node, const struct mu_exec_reque
            !mu_removed_read_config(&sim->checks.scratch, state, effect->op.resource, NULL);
 }
 
+/* Release 0.3 does not probe a resource that is added again where it has just been stopped, so it
+ * can migrate the resource to a node without the agent. The upgrade guide warns of that. */
+static bool
+is_unprobed_arrival(const struct mu_sim *sim, uint32_t node, const struct mu_exec_request *effect)
+{
+    return strcmp(effect->op.name, "migrate_from") == 0 &&
+           mu_state_level(mu_core_get_state(sim->nodes[node].core)) < MU_FEATURE_KEEP_PRESUMED;
+}
+
 enum mu_sim_presence
 mu_sim_partial_exec(struct mu_sim *sim, uint32_t node, const struct mu_exec_request *effect)
 {
@@ -203,7 +212,8 @@ mu_sim_partial_exec(struct mu_sim *sim, uint32_t node, const struct mu_exec_requ
         }
     }
     resource = mu_sim_agent_resource(sim, effect->op.resource);
-    if (site->is_untracked && sim->agents.instances[node][resource].is_active) {
+    if ((site->is_untracked || is_unprobed_arrival(sim, node, effect)) &&
+        sim->agents.instances[node][resource].is_active) {
         mu_sim_agent_die(sim, node, resource); /* The operator has to stop it. */
     }
     return site->lacks_program ? MU_SIM_AGENT_NO_PROGRAM : MU_SIM_AGENT_NO_FILE;

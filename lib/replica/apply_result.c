@@ -250,6 +250,16 @@ result_trace(struct mu_apply *apply, const struct mu_state_history *entry,
         has_reason ? result->reason : "");
 }
 
+/* Returns whether the resource was active when 'last' began, whatever the result. A removed clone
+ * is also demoted where it is only presumed active. */
+static bool
+implies_activity(const struct mu_state_history *last)
+{
+    return mu_names_is_among(last->op.name,
+                             "migrate_to migrate_from promote reload reload-agent") ||
+           (last->was_promoted && strcmp(last->op.name, "demote") == 0);
+}
+
 /* Tells whether no operation has shown the resource to be active on the node of 'stop'. A
  * probe that timed out has not, nor has a recurring monitor that found no agent. */
 static bool
@@ -267,6 +277,9 @@ is_only_suspected(const struct mu_state *state, const struct mu_pending_op *stop
     }
     if (last && mu_evidence_is_activity_unproven(state, last)) {
         return true;
+    }
+    if (last && implies_activity(last) && mu_state_level(state) >= MU_FEATURE_LOST_AGENT) {
+        return false;
     }
     if (!last && !failure && mu_state_level(state) >= MU_FEATURE_KEEP_PRESUMED) {
         return true; /* A cleanup during the stop has removed the failure that caused it. */

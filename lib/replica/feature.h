@@ -128,6 +128,8 @@ enum {
     MU_FEATURE_SPLIT_WINNER = 10,
     /* No live migration begins in a partition that is frozen for lack of quorum. */
     MU_FEATURE_FROZEN_MIGRATION = 10,
+    /* A stop without an agent fails after an operation that only an active resource gets. */
+    MU_FEATURE_LOST_AGENT = 10,
     /* EXTEND also postpones the deadline of a fencing attempt. */
     MU_FEATURE_DEFERRED_FENCING = 10,
     /* A confirmation that lets a half store changes starts a generation; see doubt.h. */
