@@ -223,6 +223,17 @@ is_checked_demote(const struct mu_sched *sched, const struct mu_status_op *op)
            op->digest_all && !(sched->flags & MU_SCHED_BARE);
 }
 
+/* An unfinished migration can make an anonymous instance active on a node whose history counts for
+ * another instance. That instance would restart a cancelled monitor in the next plan. */
+static bool
+belongs_to_other_instance(const struct past *past)
+{
+    const struct mu_sched_resource *resource = past->resource;
+
+    return !(past->sched->flags & MU_SCHED_BARE) && !resource->is_unique &&
+           !mu_state_has_node(resource->known, past->node);
+}
+
 static void
 recorded_op_check(const struct past *past)
 {
@@ -237,7 +248,9 @@ recorded_op_check(const struct past *past)
     }
     if (!op->is_failure && op->key.interval_ms > 0 &&
         (past->resource->is_in_maintenance || sched->nodes[past->node].is_in_maintenance)) {
-        cancel_schedule(past, "it is in maintenance");
+        if (!belongs_to_other_instance(past)) {
+            cancel_schedule(past, "it is in maintenance");
+        }
         return;
     }
     if (op->key.interval_ms == 0 && op->task != MU_OP_TASK_MONITOR &&
