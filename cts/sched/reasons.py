@@ -62,6 +62,7 @@ REGRESSIONS = (
     18009042,  # A failed demote blocks on an unclean node.
     18007996, 20002919,  # A group has an unmanaged promoted member.
     10007716,  # The order of the sum matters.
+    262890,  # The score of a replica replaces an inherited ban.
 )
 
 

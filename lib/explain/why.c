@@ -263,6 +263,18 @@ is_told(const struct mu_why *why, const struct mu_why_reasons *reasons,
     return false;
 }
 
+/* Inherited reasons are listed last, so a ban would seem to outlast a later score that has replaced
+ * it. The plan stores its reasons in chronological order. */
+static bool
+is_lifted_ban(const struct mu_why_reasons *reasons, const struct mu_plan_reason *reason,
+              uint32_t node)
+{
+    return MU_ANY(one, reasons->items, reasons->count,
+                  (*one)->is_instead && *one > reason && (*one)->score > -MU_SCORE_INFINITY &&
+                      (*one)->is_promotion == reason->is_promotion) &&
+           mu_why_score(reason, node) <= -MU_SCORE_INFINITY;
+}
+
 static void
 list_add(const struct mu_why *why, uint32_t instance, uint32_t from,
          uint32_t node, struct mu_why_reasons *reasons)
@@ -274,7 +286,7 @@ list_add(const struct mu_why *why, uint32_t instance, uint32_t from,
         if (is_about(why, reason, instance, from, node)) {
             if (!reasons->items) {
                 reasons->count++;
-            } else if (!is_told(why, reasons, reason)) {
+            } else if (!is_told(why, reasons, reason) && !is_lifted_ban(reasons, reason, node)) {
                 reasons->items[reasons->count++] = reason;
             }
         }
