@@ -150,7 +150,8 @@ enum {
     MU_FEATURE_TARGET_REPROBE = 10,
     /* An instance that a change of its clone has removed or renamed is tracked until it stops. */
     MU_FEATURE_NUMBERED_HISTORY = 10,
-    /* A guest is not down while a possible host awaits the probe of its container. */
+    /* A guest is not down while a possible host awaits the probe of its container. The parts of a
+     * bundle need a probe on remote and guest nodes too. */
     MU_FEATURE_UNPROBED_HOST = 10,
     /* A host without quorum stops an unreachable guest, to leave or to obey no-quorum-policy. */
     MU_FEATURE_LEAVING_HOST = 10,

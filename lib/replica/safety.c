@@ -306,14 +306,16 @@ mu_safety_may_probe(const struct mu_state *state, const struct mu_config *config
            mu_value_bool(value, true);
 }
 
-/* On a remote or guest node, only the scheduler knows which parts of a bundle need a probe. */
+/* The plan alone cannot protect the parts of a bundle, because it has no probes for a guest whose
+ * container is to be recovered. */
 static bool
 is_probe_required(const struct mu_state *state, uint32_t primitive,
                   const struct mu_state_node *node)
 {
     return mu_safety_may_probe(state, state->config, primitive, node) &&
            (!state->config || primitive == MU_CONFIG_NONE || mu_state_is_voter(node) ||
-            !state->config->resources[primitive].is_implied);
+            !state->config->resources[primitive].is_implied ||
+            mu_state_level(state) >= MU_FEATURE_UNPROBED_HOST);
 }
 
 static bool

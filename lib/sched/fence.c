@@ -209,7 +209,9 @@ may_be_on(const struct mu_sched *sched, struct mu_sched_resource *resource,
     if (!target->is_live) {
         return !resource->traits->is_stateless || target->is_online || target->is_remote;
     }
-    if (resource->is_fence_device || resource->guest_node != MU_STATE_NONE) {
+    /* Unlike the container of a guest, that of a replica can run on a remote or guest node. */
+    if (resource->is_fence_device ||
+        (resource->guest_node != MU_STATE_NONE && (!resource->bundle || target->replica))) {
         return top->fenced_on == target->index + 1;
     }
     if (top->fenced_on == target->index + 1) {
