@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/value.h"
 #include "model/names.h"
 #include "node/core_private.h"
 #include "node/health.h"
@@ -515,7 +516,8 @@ is_fencing_of_winner(struct mu_core *core, uint64_t op_id, const char *action)
         fence ? mu_state_find_node(&core->state, fence->target_id) : NULL;
 
     return target && mu_state_is_voter(target) && target->id != core->node_id &&
-           strcmp(action, "on") != 0 && !mu_state_get_attribute(target, "terminate");
+           strcmp(action, "on") != 0 &&
+           !mu_value_bool(mu_state_get_attribute(target, "terminate"), false);
 }
 
 /* The attempt starts over when the winner's claim ends, so an agent that has already powered the
