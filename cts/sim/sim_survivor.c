@@ -134,13 +134,13 @@ reaches_third_voter(const struct mu_sim *sim, uint32_t node)
     if (!guard->logic || guard->link == 0) {
         return false;
     }
-    if (sim->options.disks_count > 0) {
-        return !MU_ANY(path, guard->paths, sim->options.disks_count,
-                       path->slow_ms > since_ms || path->hung_ms > since_ms ||
-                           path->failing_ms > since_ms);
+    if (sim->options.disks_count == 0) {
+        return sim->guards.items[MU_SIM_WITNESS].logic && guard->lossy_until_us < since_ms * 1000 &&
+               guard->remote_until_us < since_ms * 1000;
     }
-    return sim->guards.items[MU_SIM_WITNESS].logic && guard->lossy_until_us < since_ms * 1000 &&
-           guard->remote_until_us < since_ms * 1000;
+    return !MU_ANY(path, guard->paths, sim->options.disks_count,
+                   path->slow_ms > since_ms || path->hung_ms > since_ms ||
+                       path->failing_ms > since_ms);
 }
 
 void

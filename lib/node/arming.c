@@ -382,6 +382,14 @@ lease_confirm(struct mu_core *core)
     arming->lease_id = report->lease_id;
 }
 
+static bool
+has_client_change(const struct mu_core *core)
+{
+    return MU_ANY(one, core->outbox.entries.items, core->outbox.entries.count,
+                  one->client != 0 && !one->is_scheduled && !one->is_done &&
+                      (one->type == MU_MSG_CONFIG || one->type == MU_MSG_JOBS));
+}
+
 /* The cluster's own changes do not count: a node without a network makes them too, and would then
  * keep services that no client can reach. A new daemon assumes that its predecessor has changed
  * something alone. */
@@ -391,10 +399,7 @@ replication_track(struct mu_core *core)
     if (core->state.members_count > 1) {
         core->arming.is_replicated |= core->state.is_complete;
     } else if (core->arming.is_replicated && core->state.proposal.is_present) {
-        core->arming.is_replicated =
-            !MU_ANY(one, core->outbox.entries.items, core->outbox.entries.count,
-                    one->client != 0 && !one->is_scheduled && !one->is_done &&
-                        (one->type == MU_MSG_CONFIG || one->type == MU_MSG_JOBS));
+        core->arming.is_replicated = !has_client_change(core);
     }
 }
 

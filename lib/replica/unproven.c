@@ -491,9 +491,10 @@ promotion_track(struct mu_state *state, struct mu_state_new_agent *agent,
                      agent->promoted_capacity);
         agent->promoted_ids[agent->promoted_count++] = entry->node_id;
     }
-    if (entry->op.interval_ms == 0 && mu_text_equal(entry->op.name, "monitor")) {
-        MU_KEEP_IF(id, agent->promoted_ids, agent->promoted_count, *id != entry->node_id);
+    if (entry->op.interval_ms > 0 || !mu_text_equal(entry->op.name, "monitor")) {
+        return;
     }
+    MU_KEEP_IF(id, agent->promoted_ids, agent->promoted_count, *id != entry->node_id);
 }
 
 void
