@@ -2,6 +2,7 @@
 #include "review/plan_chain.h"
 
 #include "base/array.h"
+#include "base/text.h"
 #include "doc/doc.h"
 #include "explain/annotate.h"
 #include "sched/inject_plan.h"
@@ -144,6 +145,58 @@ run_step(const struct builder *builder, const struct mu_plan_step *step)
 }
 
 static bool
+has_former_agent(const struct mu_status_node *node, const struct mu_action *action)
+{
+    const struct mu_agent_spec *agent = &action->agent;
+    const struct mu_status_resource *history = MU_FIND(one, node->resources, node->resources_count,
+                                                       mu_text_equal(one->id, action->op.resource));
+
+    return history && !(mu_text_equal_or_null(history->class_name, agent->class_name) &&
+                        mu_text_equal_or_null(history->provider, agent->provider) &&
+                        mu_text_equal_or_null(history->type, agent->type));
+}
+
+static bool
+starts_new_agent(const struct mu_plan_step *step, const struct mu_action *action)
+{
+    const struct mu_action *actions = step->plan->actions;
+    const struct mu_status_node *nodes = step->snapshot->status->nodes;
+
+    return action->kind == MU_ACTION_RESOURCE && action->task == MU_TASK_START &&
+           MU_ANY(first, action->after, action->after_count,
+                  actions[*first].task == MU_TASK_DELETE &&
+                      actions[*first].primitive == action->primitive &&
+                      has_former_agent(&nodes[actions[*first].node], action));
+}
+
+static bool
+keeps_placement(const struct mu_plan *plan, const struct mu_action *start)
+{
+    return MU_ANY(one, plan->after, plan->after_count,
+                  one->primitive == start->primitive && one->node == start->node);
+}
+
+/* Deleting the history of a former agent ends a plan. The next plan can choose another node,
+ * because the stickiness and the failed probes are gone. If it chooses the same node, the plan is
+ * returned whole, so that users see one restart. */
+static const struct mu_plan *
+drop_superseded_starts(struct mu_arena *arena, const struct mu_plan_step *step)
+{
+    const struct mu_plan *plan = step->plan;
+    const struct mu_plan *part = drop_actions(arena, step, starts_new_agent, "its agent is new");
+    const struct mu_plan *next;
+
+    if (part == plan) {
+        return plan;
+    }
+    next = mu_sched_plan(arena, mu_inject_plan(arena, step->snapshot, part), MU_SCHED_AHEAD);
+    return MU_ANY(one, plan->actions, plan->actions_count,
+                  starts_new_agent(step, one) && !keeps_placement(next, one))
+               ? part
+               : plan;
+}
+
+static bool
 remove_element(struct builder *builder, const char *id)
 {
     const struct mu_doc_element *element;
@@ -223,6 +276,7 @@ mu_plan_chain_make(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         step.plan =
             drop_actions(arena, &step, is_premature_connection, "the remote node is being fenced");
         step.plan = drop_actions(arena, &step, is_deferred_primary, "the guest is being restarted");
+        step.plan = drop_superseded_starts(arena, &step);
         step.expected =
             drop_actions(arena, &step, is_connection_retry, "the remote node is unreachable");
         chain->steps[chain->count++] = step;
