@@ -48,7 +48,7 @@ mu_assign_undo(struct mu_sched *sched, struct mu_sched_resource *resource)
     resource->is_unassigned = true;
     if (resource->assigned != MU_STATE_NONE &&
         resource->kind == MU_RESOURCE_PRIMITIVE) {
-        sched->nodes[resource->assigned].assigned_count--;
+        sched->tiebreaks[resource->assigned].assigned_count--;
         utilization_book(sched, resource, resource->assigned, true);
     }
     resource->assigned = MU_STATE_NONE;
@@ -118,7 +118,7 @@ mu_assign_node(struct mu_sched *sched, struct mu_sched_resource *resource,
         nowhere_set(sched, resource, stops_if_nowhere);
         return before != MU_STATE_NONE;
     }
-    sched->nodes[node].assigned_count++;
+    sched->tiebreaks[node].assigned_count++;
     utilization_book(sched, resource, node, false);
     return before != node;
 }
@@ -162,8 +162,8 @@ int
 mu_assign_nodes_cmp(const struct mu_sched *sched, const int32_t *scores,
                     uint32_t active, const uint32_t pair[2])
 {
-    const struct mu_sched_node *left = &sched->nodes[pair[0]];
-    const struct mu_sched_node *right = &sched->nodes[pair[1]];
+    const struct mu_sched_tiebreak *left = &sched->tiebreaks[pair[0]];
+    const struct mu_sched_tiebreak *right = &sched->tiebreaks[pair[1]];
     int32_t left_score = mu_assign_usable_score(sched, scores, pair[0]);
     int32_t right_score = mu_assign_usable_score(sched, scores, pair[1]);
 
@@ -173,8 +173,8 @@ mu_assign_nodes_cmp(const struct mu_sched *sched, const int32_t *scores,
     if (sched->is_updating && (active == pair[0] || active == pair[1])) {
         return active == pair[0] ? -1 : 1;
     }
-    if (left->is_updated != right->is_updated) {
-        return left->is_updated ? -1 : 1;
+    if (sched->nodes[pair[0]].is_updated != sched->nodes[pair[1]].is_updated) {
+        return sched->nodes[pair[0]].is_updated ? -1 : 1;
     }
     if (!sched->is_minimal) {
         if (sched->is_balanced) {

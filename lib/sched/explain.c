@@ -153,14 +153,15 @@ void
 mu_explain_record_unconnected_nodes(struct mu_sched *sched, struct mu_sched_resource *resource,
                                     int32_t score)
 {
-    if (!is_explain_enabled(sched) || !sched->has_remote) {
+    if (!is_explain_enabled(sched)) {
         return;
     }
-    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+    for (size_t at = 0; at < sched->unsettled.count; at++) {
+        const uint32_t i = sched->unsettled.items[at];
         const struct mu_sched_node *node = &sched->nodes[i];
 
         if (resource->scores[i] <= -MU_SCORE_INFINITY || i == resource->assigned ||
-            mu_node_state_is_available(node) || !node->connection) {
+            mu_node_state_is_available(node)) {
             continue;
         }
         /* The plan shows such a node as it was before it became unclean. */

@@ -406,8 +406,8 @@ best_stay(struct mu_sched *sched, const struct mu_sched_resource *resource,
 static inline bool
 loses_tie(const struct mu_sched *sched, uint32_t node, uint32_t best, uint32_t current)
 {
-    const struct mu_sched_node *one = &sched->nodes[node];
-    const struct mu_sched_node *other = &sched->nodes[best];
+    const struct mu_sched_tiebreak *one = &sched->tiebreaks[node];
+    const struct mu_sched_tiebreak *other = &sched->tiebreaks[best];
 
     return !sched->is_balanced && !sched->is_minimal && !sched->is_updating && node != current &&
            (one->assigned_count == other->assigned_count
@@ -457,8 +457,8 @@ choice_note(struct mu_sched *sched, struct mu_sched_resource *resource,
     } else if (sched->is_balanced &&
                mu_assign_room_cmp(sched, best, next) != 0) {
         choice = MU_CHOICE_ROOM;
-    } else if (!sched->is_minimal && sched->nodes[best].assigned_count !=
-                                         sched->nodes[next].assigned_count) {
+    } else if (!sched->is_minimal && sched->tiebreaks[best].assigned_count !=
+                                         sched->tiebreaks[next].assigned_count) {
         choice = MU_CHOICE_FEWER;
     }
     mu_explain_record_node_choice(sched, resource, choice, next);

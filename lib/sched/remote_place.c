@@ -189,6 +189,21 @@ should_connection_stay(const struct mu_sched *sched, const struct mu_sched_resou
            sched->nodes[connection->remote_node].status->avoid;
 }
 
+/* A live node is settled once its connection is placed. Only clones undo a placement. */
+static void
+unsettled_nodes_update(struct mu_sched *sched)
+{
+    sched->unsettled.count = 0;
+    for (uint32_t i = 0; i < sched->nodes_count; i++) {
+        const struct mu_sched_resource *connection = sched->nodes[i].connection;
+
+        if (connection &&
+            (!sched->nodes[i].is_live || connection->is_unassigned || connection->parent)) {
+            *mu_vec_add(sched->arena, &sched->unsettled) = i;
+        }
+    }
+}
+
 uint32_t
 mu_remote_place_list_connections(struct mu_sched *sched,
                                  struct mu_sched_resource ***ret_connections)
@@ -202,6 +217,7 @@ mu_remote_place_list_connections(struct mu_sched *sched,
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         room[i] = share;
     }
+    unsettled_nodes_update(sched);
     /* Those that stay come first, so that the others go where the fewest are. */
     for (size_t i = 0; i < sched->top.count; i++) {
         struct mu_sched_resource *resource = sched->top.items[i];
@@ -345,6 +361,7 @@ mu_remote_place_finish(struct mu_sched *sched)
 {
     bool *is_ordered = mu_arena_new(sched->arena, bool, sched->resources.count + 1);
 
+    unsettled_nodes_update(sched);
     for (size_t i = 0; i < sched->orderings.count; i++) {
         const struct mu_ordering *ordering = &sched->orderings.items[i];
 
@@ -359,7 +376,7 @@ mu_remote_place_finish(struct mu_sched *sched)
         if (!mu_remote_has_reported_state(sched, resource) || resource->assigned == MU_STATE_NONE) {
             continue;
         }
-        sched->nodes[resource->assigned].assigned_count--;
+        sched->tiebreaks[resource->assigned].assigned_count--;
         if (is_node_awaited(sched, resource, is_ordered)) {
             *mu_vec_add(sched->arena, &sched->awaited) = resource->remote_node;
         }

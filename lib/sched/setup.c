@@ -91,8 +91,9 @@ names_rank(struct mu_sched *sched)
         sorted[i] = &sched->nodes[i];
     }
     qsort((void *)sorted, sched->nodes_count, sizeof(struct mu_sched_node *), name_cmp);
+    sched->tiebreaks = mu_arena_new(sched->arena, struct mu_sched_tiebreak, sched->nodes_count + 1);
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
-        sorted[i]->name_rank = i;
+        sched->tiebreaks[sorted[i]->index].name_rank = i;
     }
 }
 

@@ -502,8 +502,6 @@ struct mu_sched_node {
     bool is_unhealthy;
     int32_t score;
     int32_t priority; /* For priority-fencing-delay. */
-    uint32_t assigned_count;
-    uint32_t name_rank; /* Its position in the order of strcmp(). */
     struct mu_amounts utilization; /* What is left. */
     struct mu_sched_action *fence;
     struct mu_sched_action *unfence;
@@ -514,6 +512,13 @@ struct mu_sched_node {
     const char *standby_cause; /* What failed there with on-fail=standby. */
     const struct mu_sched_replica *replica; /* The replica that it is inside of, or null. */
     MU_VEC(struct mu_sched_resource *) running;
+};
+
+/* What decides between nodes with equal scores. It is apart from the node, because each placement
+ * reads it for all nodes. */
+struct mu_sched_tiebreak {
+    uint32_t assigned_count;
+    uint32_t name_rank; /* The node's position in the order of strcmp(). */
 };
 
 /* A history that another agent than the configured one left on a node. */
@@ -570,8 +575,10 @@ struct mu_sched {
     struct mu_instant next_change; /* Wall clock. */
 
     struct mu_sched_node *nodes;
+    struct mu_sched_tiebreak *tiebreaks; /* Per node. */
     uint32_t nodes_count;
     struct mu_index nodes_by_name;
+    MU_VEC(uint32_t) unsettled; /* Remote nodes whose availability can depend on the placement. */
     MU_VEC(uint32_t) awaited; /* Remote nodes that are about to be connected for the first time. */
     int32_t *remote_bans; /* -INFINITY for every remote node; null until it is needed. */
     int32_t *initial_scores; /* A cache of the scores that a new resource gets; or null. */
