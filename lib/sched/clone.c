@@ -158,6 +158,45 @@ unavailable_ban(struct mu_sched *sched, struct mu_sched_resource *instance)
     }
 }
 
+/* Returns whether the other instances of a cloned group use all places for its member 'at', and
+ * one of them is an excess instance that the cluster may not stop. */
+static bool
+is_member_at_limit(const struct mu_sched_resource *instance, uint32_t at)
+{
+    const struct mu_sched_resource *clone = instance->parent;
+    bool has_excess = false;
+    int32_t count = 0;
+
+    for (uint32_t i = 0; i < clone->children_count; i++) {
+        const struct mu_sched_resource *other = clone->children[i];
+        const struct mu_sched_resource *member = other->children[at];
+        const bool stays = member->running_on.count > 0 &&
+                           (!member->is_managed || (!other->is_removed && member->is_unassigned));
+
+        has_excess |= stays && other->is_removed;
+        count += other != instance && (stays || member->assigned != MU_STATE_NONE);
+    }
+    return has_excess && count >= clone->traits->clone_max;
+}
+
+/* A group that runs in part keeps its place, but its other members must not exceed clone-max. */
+static void
+excess_members_ban(struct mu_sched *sched, struct mu_sched_resource *instance)
+{
+    const struct mu_sched_resource *clone = instance->parent;
+    const struct mu_plan_reason enough = {.kind = MU_REASON_CLONE_MAX,
+                                          .numbers = {clone->traits->clone_max}};
+
+    if (instance->is_removed || (int32_t)clone->children_count <= clone->traits->clone_max) {
+        return;
+    }
+    for (uint32_t i = 0; i < instance->children_count; i++) {
+        if (instance->children[i]->running_on.count == 0 && is_member_at_limit(instance, i)) {
+            mu_score_give(sched, instance->children[i], MU_STATE_NONE, -MU_SCORE_INFINITY, &enough);
+        }
+    }
+}
+
 static uint32_t
 instance_assign(struct mu_sched *sched, struct mu_sched_resource *instance,
                 uint32_t preferred)
@@ -169,6 +208,7 @@ instance_assign(struct mu_sched *sched, struct mu_sched_resource *instance,
         return MU_STATE_NONE;
     }
     unavailable_ban(sched, instance);
+    excess_members_ban(sched, instance);
     chosen =
         mu_place_assign(sched, instance, preferred, preferred == MU_STATE_NONE);
     if (chosen != MU_STATE_NONE) {
