@@ -40,13 +40,22 @@ mu_gather_next_epoch(const struct mu_core *core, uint64_t epoch,
 
 /* A cold start can load a change that was only proposed, and commits it with the first complete
  * view. If quorum is lost before that view, the other nodes can start without the change. */
+static bool
+is_cold_start_interrupted(const struct mu_state *state)
+{
+    if (mu_state_level(state) >= MU_FEATURE_RESERVATION) {
+        return state->is_unconfirmed &&
+               (!state->is_quorate || state->epoch != mu_state_epoch_known(state->epoch));
+    }
+    return mu_state_level(state) >= MU_FEATURE_MISSED_BOOT && !state->is_quorate &&
+           state->complete_epoch == 0;
+}
+
 static uint64_t
 state_index(const struct mu_state *state)
 {
     const uint64_t sequence = mu_state_sequence(state);
-    const bool is_minority =
-        !state->is_quorate || state->epoch != mu_state_epoch_known(state->epoch);
-    const bool is_uncommitted = sequence > 0 && is_minority && state->is_unconfirmed;
+    const bool is_uncommitted = sequence > 0 && is_cold_start_interrupted(state);
 
     if (state->proposal.is_present) {
         return state->proposal.index | MU_HELLO_PROPOSED;

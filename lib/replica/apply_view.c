@@ -344,6 +344,17 @@ view_trace(struct mu_apply *apply, const struct mu_body_view *view)
                    (unsigned long long)view->epoch);
 }
 
+/* Beside release 0.4, the flag is not kept, but 'complete_epoch' has the same meaning. */
+static void
+unconfirmed_update(struct mu_state *state, const struct mu_body_view *view, uint32_t level_before)
+{
+    if (level_before < MU_FEATURE_RESERVATION) {
+        state->is_unconfirmed =
+            level_before >= MU_FEATURE_MISSED_BOOT && state->complete_epoch == 0;
+    }
+    state->is_unconfirmed |= view->is_cold;
+}
+
 void
 mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
 {
@@ -410,7 +421,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
         mu_doubt_resume_confirmation(apply);
     }
     mu_fence_reassign(apply);
-    state->is_unconfirmed |= view->is_cold;
+    unconfirmed_update(state, view, level_before);
     mu_apply_completeness(apply);
     view_trace(apply, view);
     mu_apply_touch(apply);
