@@ -624,6 +624,16 @@ knows(const char *id, const char *target)
     return mu_device_knows(&arena, &device, target, NULL);
 }
 
+START_TEST(terminate_is_a_boolean_or_a_time)
+{
+    ck_assert(mu_device_is_fencing_requested("true"));
+    ck_assert(mu_device_is_fencing_requested("1800000000"));
+    ck_assert(!mu_device_is_fencing_requested("false"));
+    ck_assert(!mu_device_is_fencing_requested("0"));
+    ck_assert(!mu_device_is_fencing_requested(NULL));
+}
+END_TEST
+
 /* A device of another machine would switch that one off, and the target would
  * count as off while it runs. */
 START_TEST(a_device_is_used_for_its_own_nodes)
@@ -885,6 +895,7 @@ main(void)
     tcase_add_test(tcase, a_node_has_one_topology);
     tcase_add_test(tcase, digests_are_those_of_histories);
     tcase_add_test(tcase, changes_are_told_apart);
+    tcase_add_test(tcase, terminate_is_a_boolean_or_a_time);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     failed = srunner_ntests_failed(runner);

@@ -17,6 +17,7 @@
 #include "base/value.h"
 #include "doc/doc_patch.h"
 #include "doc/doc_path.h"
+#include "model/device.h"
 #include "replica/feature.h"
 #include "show/show.h"
 
@@ -331,7 +332,7 @@ is_terminating(const struct mu_config_block *set)
 {
     return MU_ANY(pair, set->pairs, set->pairs_count,
                   mu_text_equal(pair->name, "terminate") &&
-                      (mu_value_bool(pair->value, false) || mu_value_number(pair->value, 0) > 0));
+                      mu_device_is_fencing_requested(pair->value));
 }
 
 /* Returns whether 'node', which may be null, has a true "terminate" under any rule. */

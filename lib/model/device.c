@@ -6,6 +6,7 @@
 #include "base/array.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "model/fence_caps.h"
 #include "model/fence_plugin.h"
 #include "model/names.h"
@@ -16,6 +17,12 @@ enum { CHECK_MS_MIN = 60000 };
 
 static const char pair_ends[] = "; \t\n";
 static const char pair_name_ends[] = ":=; \t\n";
+
+bool
+mu_device_is_fencing_requested(const char *terminate)
+{
+    return mu_value_bool(terminate, false) || mu_value_number(terminate, 0) > 0;
+}
 
 bool
 mu_device_is_enabled(const struct mu_config *config, uint32_t index)

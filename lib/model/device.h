@@ -14,6 +14,10 @@
  * counts only together with "terminate". */
 #define MU_DEVICE_REQUESTED_ACTION "#terminate-action"
 
+/* Returns whether this value of the node attribute "terminate", which may be null, requests the
+ * fencing of the node. Pacemaker's tools also store the time of the request. */
+bool mu_device_is_fencing_requested(const char *terminate);
+
 /* Tells whether resource 'index' is a fence device and nobody stopped it. */
 bool mu_device_is_enabled(const struct mu_config *config, uint32_t index);
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/array.h"
-#include "base/value.h"
+#include "model/device.h"
 #include "model/names.h"
 #include "node/core_private.h"
 #include "node/health.h"
@@ -517,7 +517,7 @@ is_fencing_of_winner(struct mu_core *core, uint64_t op_id, const char *action)
 
     return target && mu_state_is_voter(target) && target->id != core->node_id &&
            strcmp(action, "on") != 0 &&
-           !mu_value_bool(mu_state_get_attribute(target, "terminate"), false);
+           !mu_device_is_fencing_requested(mu_state_get_attribute(target, "terminate"));
 }
 
 /* The attempt starts over when the winner's claim ends, so an agent that has already powered the

@@ -6,6 +6,7 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "base/value.h"
+#include "model/device.h"
 #include "model/discovery.h"
 #include "model/lease.h"
 #include "model/lookup.h"
@@ -166,9 +167,7 @@ mu_node_state_asks_to_leave(const struct mu_sched_node *node)
 bool
 mu_node_state_is_to_end(struct mu_sched *sched, uint32_t node)
 {
-    const char *terminate = mu_node_state_attribute(sched, node, "terminate");
-
-    return mu_value_bool(terminate, false) || mu_value_number(terminate, 0) > 0;
+    return mu_device_is_fencing_requested(mu_node_state_attribute(sched, node, "terminate"));
 }
 
 void

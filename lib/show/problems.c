@@ -11,6 +11,7 @@
 #include "base/time.h"
 #include "base/vec.h"
 #include "job/lost.h"
+#include "model/device.h"
 #include "model/lease.h"
 #include "model/lookup.h"
 #include "model/names.h"
@@ -437,11 +438,8 @@ unseen_next(const struct report *report, const struct mu_state_node *node)
 static void
 add_pending_request(struct report *report, const struct mu_state_node *node)
 {
-    const char *value = mu_state_get_attribute(node, "terminate");
-    bool is_requested = false;
-
-    if (!report->sight->plan || !report->sight->plan->lacks_fence_device || !value ||
-        mu_text_parse_bool(value, &is_requested) < 0 || !is_requested) {
+    if (!report->sight->plan || !report->sight->plan->lacks_fence_device ||
+        !mu_device_is_fencing_requested(mu_state_get_attribute(node, "terminate"))) {
         return;
     }
     add(report,
