@@ -209,6 +209,12 @@ may_be_on(const struct mu_sched *sched, struct mu_sched_resource *resource,
     if (!target->is_live) {
         return !resource->traits->is_stateless || target->is_online || target->is_remote;
     }
+    /* The primitive of a bundle is where its containers are. It is never probed on their hosts. */
+    if (mu_state_is_contents(resource) &&
+        !(target->replica && target->replica->container->bundle == resource->bundle)) {
+        return MU_ANY(container, resource->bundle->children, resource->bundle->children_count,
+                      may_be_on(sched, *container, target));
+    }
     /* Unlike the container of a guest, that of a replica can run on a remote or guest node. */
     if (resource->is_fence_device ||
         (resource->guest_node != MU_STATE_NONE && (!resource->bundle || target->replica))) {
