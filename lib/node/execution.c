@@ -241,18 +241,21 @@ is_delay_running(const struct mu_core *core, const struct mu_agents_delay *delay
            (core->state.is_quorate || mu_safety_may_begin(&core->state, pending));
 }
 
-/* The plan has no clone for a removed instance, but the agent needs the number to find it. */
+/* The plan has no unique clone for an instance that was removed or whose clone is now anonymous,
+ * but the agent needs the number to find it. These values override those of the plan. */
 static void
 instance_number_add(struct mu_core *core, const struct mu_pending_op *pending,
                     struct mu_link_do *run)
 {
     const char *colon = strrchr(pending->op.resource, ':');
 
-    if (colon && !mu_pair_find(pending->meta, pending->meta_count, "clone")) {
+    if (colon && !mu_text_equal_or_null(
+                     mu_pair_find(pending->meta, pending->meta_count, "globally_unique"), "true")) {
         const struct mu_pair pairs[] = {{"clone", mu_arena_strdup(&core->scratch, colon + 1)},
                                         {"globally_unique", "true"}};
 
         mu_agents_add_meta(core, run, pairs, 2);
+        run->planned_count += pending->meta_count;
     }
 }
 
@@ -304,8 +307,8 @@ launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_o
     run.request.provider = *flight->agent.provider ? flight->agent.provider : NULL;
     run.request.type = flight->agent.type;
     timeout_set(core, agents, flight, exec, &run);
-    instance_number_add(core, flight, &run);
     mu_agents_add_meta(core, &run, flight->meta, flight->meta_count);
+    instance_number_add(core, flight, &run);
     exec->was_found_running = mu_agents_has_op_id(&agents->found_running, flight->op_id);
     if (!mu_agents_has_op_id(&agents->probed, flight->op_id)) {
         probe_substitute(core, flight, exec, &run);
@@ -315,7 +318,9 @@ launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_o
         mu_no_primary_on_notify(agents, flight);
     }
     if (flight->op.interval_ms > 0 && !agents->link) {
-        mu_param_cache_put(core, flight->op, flight->meta, flight->meta_count);
+        mu_param_cache_put(core, flight->op,
+                           run.request.meta + run.request.meta_count - run.planned_count,
+                           run.planned_count);
     }
 }
 
