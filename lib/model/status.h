@@ -103,6 +103,7 @@ struct mu_status_resource {
     uint32_t listed;          /* Its place among those of its node in the CIB. */
     bool is_blocked;          /* It has never run anywhere, and its stop has failed here. */
     bool is_unproven;         /* It has never run anywhere, and an operation has failed here. */
+    bool is_numbered;         /* Its agent knows it by its number. A file does not show that. */
     const char *container;    /* Or null. */
     int64_t shutdown_lock_ms; /* Wall clock; 0: not locked. */
     const struct mu_status_op *ops;

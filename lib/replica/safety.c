@@ -730,6 +730,24 @@ node_objects(const struct mu_state *state, const struct mu_state_node *node,
     return false;
 }
 
+/* Returns whether 'node' might run an instance from the time when the clone 'id' was unique. */
+static bool
+runs_numbered(const struct mu_state *state, const struct mu_state_node *node, const char *id)
+{
+    const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
+    const size_t length = strlen(id);
+
+    for (uint32_t at = mu_state_find_first_row(history, id);
+         at < history->count && strncmp(history->rows[at].op.resource, id, length) == 0; at++) {
+        const char *name = history->rows[at].op.resource;
+
+        if (name[length] == ':' && mu_safety_hold(state, node, name) == MU_HOLD_YES) {
+            return mu_state_level(state) >= MU_FEATURE_NUMBERED_HISTORY;
+        }
+    }
+    return false;
+}
+
 /* A clone may have fewer instances than there are nodes: what each of the others
  * holds, or may hold unseen, counts. */
 static bool
@@ -749,7 +767,8 @@ is_clone_full(const struct mu_state *state,
         enum mu_hold hold = subject_hold(state, node, subject);
 
         if (node->id == action->node_id || node->state == MU_NODE_STATE_DOWN ||
-            (hold != MU_HOLD_YES && !is_unseen(state, node, subject)) ||
+            (hold != MU_HOLD_YES && !is_unseen(state, node, subject) &&
+             !runs_numbered(state, node, subject->resource)) ||
             is_lost_stateless(state, node, subject->primitive)) {
             continue;
         }

@@ -206,6 +206,8 @@ histories_fill(const struct mu_state *state, uint32_t node_id,
             resource->provider = null_if_empty(row->agent.provider);
             resource->type = row->agent.type;
             resource->container = former_container(state, row);
+            resource->is_numbered =
+                strchr(resource->id, ':') && mu_state_level(state) >= MU_FEATURE_NUMBERED_HISTORY;
             resource->ops = &ops[i];
         }
         resource = &resources[to->resources_count - 1];

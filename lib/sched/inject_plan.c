@@ -128,7 +128,7 @@ position_find(const struct rows *rows, const char *id)
 }
 
 /* Old histories number the instances of anonymous clones, in their own way:
- * what is active is meant, once there is any. */
+ * what is active is meant, once there is any. In a live cluster, a name means only itself. */
 static struct mu_status_resource *
 history_find(const struct rows *rows, const struct mu_action *action)
 {
@@ -150,7 +150,7 @@ history_find(const struct rows *rows, const struct mu_action *action)
         rank = is_active(row) ? 3 : 1;
         rank += action->instance && strcmp(id, action->instance) == 0;
         rank += has_cancelled_op(row, action) ? 4 : 0;
-        if (action->instance && id[length] == ':' && rank > found_rank) {
+        if (action->instance && id[length] == ':' && !row->is_numbered && rank > found_rank) {
             found = row;
             found_rank = rank;
         }

@@ -1021,15 +1021,39 @@ is_surplus_node(const struct mu_sched *sched, uint32_t node, const struct mu_sch
     return clone->traits->clone_max >= remaining;
 }
 
+/* The agent knows an instance by its number if the clone was globally unique at its start. No
+ * operation under the present name would reach it. */
+static bool
+runs_under_number(const struct mu_sched *sched, const struct mu_status_resource *known)
+{
+    const struct mu_status_op *last = NULL;
+
+    if (!known->is_numbered || (sched->flags & MU_SCHED_BARE)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < known->ops_count; i++) {
+        if (known->ops[i].key.interval_ms == 0 &&
+            (!last || known->ops[i].call_id > last->call_id)) {
+            last = &known->ops[i];
+        }
+    }
+    if (last && last->task == MU_OP_TASK_STOP) {
+        return last->status != MU_OP_STATUS_DONE || last->rc != MU_RC_OK;
+    }
+    return last && (last->task != MU_OP_TASK_MONITOR ||
+                    (last->rc != MU_RC_NOT_RUNNING && last->rc != MU_RC_NOT_INSTALLED &&
+                     last->rc != MU_RC_INVALID_PARAM));
+}
+
 static struct mu_sched_resource *
 anonymous_find(struct mu_sched *sched, uint32_t node,
-               struct mu_sched_resource *clone, uint32_t config)
+               struct mu_sched_resource *clone, uint32_t config, bool is_extra)
 {
     struct mu_sched_resource *found = NULL;
     struct mu_sched_resource *inactive = NULL;
     bool is_doubled = false;
 
-    for (uint32_t i = 0; i < clone->children_count && !found; i++) {
+    for (uint32_t i = 0; i < clone->children_count && !found && !is_extra; i++) {
         struct mu_sched_resource *instance = clone->children[i];
         uint32_t active_node;
 
@@ -1104,6 +1128,7 @@ mu_setup_find_known(struct mu_sched *sched, uint32_t node,
     struct mu_sched_resource *resource = setup_find_at(sched, known->id, at);
     struct mu_sched_resource *clone;
     uint32_t config;
+    bool is_numbered;
 
     if (replica && replica->instance &&
         config_find(sched, known->id) == replica->instance->config) {
@@ -1140,10 +1165,15 @@ mu_setup_find_known(struct mu_sched *sched, uint32_t node,
     if (clone->bundle) {
         return NULL; /* It is not in a replica there. */
     }
-    resource = anonymous_find(sched, node, clone, config);
+    /* A numbered instance is stopped as an extra one. An unmanaged one counts for clone-max. */
+    is_numbered = runs_under_number(sched, known);
+    resource = anonymous_find(sched, node, clone, config,
+                              is_numbered && sched->traits[config].is_managed &&
+                                  !sched->traits[config].is_in_maintenance &&
+                                  !sched->is_maintenance && !sched->nodes[node].is_in_maintenance);
     if (resource) {
         resource->known_as = known->id;
-        if (resource->is_removed && strcmp(known->id, resource->name) != 0) {
+        if ((resource->is_removed || is_numbered) && strcmp(known->id, resource->name) != 0) {
             resource->name = known->id; /* It is stopped under its name. */
         }
     }
