@@ -19,6 +19,7 @@
 #include "replica/former_agent.h"
 #include "replica/former_params.h"
 #include "replica/guest_record.h"
+#include "replica/hidden.h"
 #include "replica/remotes.h"
 #include "replica/removed.h"
 #include "replica/runner.h"
@@ -172,7 +173,10 @@ cleanup_one(struct mu_apply *apply, struct mu_state_node *node,
     }
     if (mu_safety_must_keep_history(state, node, resource) ||
         awaits_former_agent(state, node, resource)) {
-        return has_failed(state, node, resource) && failures_clear(state, node, filter.resource);
+        const bool is_cleared =
+            has_failed(state, node, resource) && failures_clear(state, node, filter.resource);
+
+        return (is_all && mu_hidden_launch_probe(apply, node, filter.resource)) || is_cleared;
     }
     if (is_all) {
         mu_former_agent_on_refresh(state, node->id, resource);

@@ -17,6 +17,7 @@
 #include "replica/former_agent.h"
 #include "replica/former_params.h"
 #include "replica/guest_record.h"
+#include "replica/hidden.h"
 #include "replica/inactive_set.h"
 #include "replica/removed.h"
 #include "replica/runner.h"
@@ -415,6 +416,8 @@ result_discard(struct mu_apply *apply, const struct mu_pending_op *flight,
 {
     if (result->rc == MU_RESULT_NOT_BEGUN) {
         mu_former_agent_abandon_probe(apply->state, flight);
+    } else if (mu_hidden_on_result(apply, flight, result)) {
+        /* The record was kept or forgotten. */
     } else if (mu_former_agent_is_probe(apply->state, flight) &&
                mu_former_agent_probe_found_inactive(result)) {
         mu_former_agent_on_result(apply, flight, result);

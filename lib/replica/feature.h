@@ -165,6 +165,8 @@ enum {
     MU_FEATURE_CLONE_LIMITS = 10,
     /* Limited discovery does not make an active resource count as stopped. */
     MU_FEATURE_UNDISCOVERED = 10,
+    /* An instance that no planned probe would find is probed by its record; see hidden.h. */
+    MU_FEATURE_HIDDEN = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

@@ -16,6 +16,7 @@
 #include "replica/feature.h"
 #include "replica/former_agent.h"
 #include "replica/job_health.h"
+#include "replica/hidden.h"
 #include "replica/remotes.h"
 #include "replica/removed.h"
 #include "replica/unproven.h"
@@ -933,7 +934,7 @@ bool
 mu_safety_must_keep_history(const struct mu_state *state, const struct mu_state_node *node,
                             const char *resource)
 {
-    if (mu_removed_is_unconfigured(state, resource)) {
+    if (mu_removed_is_unconfigured(state, resource) || mu_hidden_has_former_name(state, resource)) {
         return mu_safety_hold(state, node, resource) == MU_HOLD_YES;
     }
     return mu_safety_is_undiscoverable(state, node, resource) &&

@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "replica/hidden.h"
+
+#include <string.h>
+
+#include "model/lookup.h"
+#include "replica/evidence.h"
+#include "replica/feature.h"
+#include "replica/former_params.h"
+#include "replica/removed.h"
+#include "replica/runner.h"
+#include "replica/safety.h"
+
+bool
+mu_hidden_has_former_name(const struct mu_state *state, const char *id)
+{
+    const uint32_t primitive = mu_state_find_primitive(state->config, id);
+    const struct mu_params_context clone = {.config = state->config,
+                                            .resource = mu_lookup_clone(state->config, primitive),
+                                            .now_ms = state->wall_ms};
+
+    return clone.resource != MU_CONFIG_NONE &&
+           mu_text_equal(state->config->resources[primitive].id, id) ==
+               mu_params_is_unique(&clone) &&
+           mu_state_level(state) >= MU_FEATURE_HIDDEN;
+}
+
+bool
+mu_hidden_is_instance(const struct mu_state *state, const struct mu_state_history *last)
+{
+    const char *id = last->op.resource;
+    const struct mu_state_node *node = mu_state_find_node(state, last->node_id);
+
+    return node && mu_evidence_get_activity(state, last) == MU_HOLD_YES &&
+           (mu_hidden_has_former_name(state, id) || mu_safety_is_undiscoverable(state, node, id)) &&
+           !mu_removed_is_unconfigured(state, id) && mu_state_level(state) >= MU_FEATURE_HIDDEN;
+}
+
+static bool
+is_busy(const struct mu_state *state, const struct mu_state_node *node, const char *resource)
+{
+    const struct mu_pending_op *pending = NULL;
+
+    while ((pending = mu_state_next_pending_op(state, node, pending))) {
+        if (strcmp(pending->op.resource, resource) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+mu_hidden_launch_probe(struct mu_apply *apply, const struct mu_state_node *node,
+                       const char *resource)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_state_history *last = mu_evidence_find_last_op(state, node->id, resource);
+    struct mu_params_context context = {.config = state->config, .now_ms = state->wall_ms};
+    struct mu_params params;
+
+    /* A probe with other parameters than those of the start could miss the instance. */
+    if (!last || (node->state != MU_NODE_STATE_ACTIVE && node->state != MU_NODE_STATE_LEAVING) ||
+        !mu_state_is_reachable(state, node->id) || !mu_hidden_is_instance(state, last) ||
+        is_busy(state, node, resource) || mu_former_params_differ(apply, last)) {
+        return false;
+    }
+    context.resource = mu_state_find_primitive(state->config, resource);
+    context.node = mu_state_node_status(state, node->id, apply->scratch);
+    mu_params_resolve(apply->scratch, &context, "monitor", 0, &params);
+    mu_apply_touch(apply);
+    mu_runner_launch_unplanned(
+        apply, &(struct mu_pending_op){.node_id = node->id,
+                                       .op = {.resource = last->op.resource, .name = "monitor"},
+                                       .instance = last->op.resource,
+                                       .task = MU_TASK_MONITOR,
+                                       .timeout_ms = params.timeout_ms,
+                                       .expected_rc = MU_RC_NOT_RUNNING,
+                                       .agent = last->agent,
+                                       .migrate_source = "",
+                                       .migrate_target = ""});
+    return true;
+}
+
+bool
+mu_hidden_on_result(struct mu_apply *apply, const struct mu_pending_op *pending,
+                    const struct mu_op_result *result)
+{
+    struct mu_state *state = apply->state;
+    struct mu_state_node *node = mu_state_get_node(state, pending->node_id);
+    const struct mu_state_history *last =
+        pending->task == MU_TASK_MONITOR && pending->op.interval_ms == 0
+            ? mu_evidence_find_last_op(state, pending->node_id, pending->op.resource)
+            : NULL;
+    const bool has_exited = result->end == MU_OP_END_EXITED;
+
+    if (!last || !mu_hidden_is_instance(state, last)) {
+        return false;
+    }
+    if (has_exited && result->rc == MU_RC_NOT_RUNNING) {
+        node->remote.is_unprobed |= node->is_remote; /* The present name is probed next. */
+        (void)mu_apply_moves_doubt(state, node, pending->op.resource);
+        (void)mu_state_forget(state, &(struct mu_state_filter){.node_id = node->id,
+                                                               .resource = pending->op.resource});
+        return true;
+    }
+    /* The record is better evidence than a probe, unless the role has changed. */
+    return !has_exited ||
+           result->rc != (mu_evidence_may_be_promoted(state, last) ? MU_RC_OK : MU_RC_PROMOTED);
+}

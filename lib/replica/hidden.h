@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_REPLICA_HIDDEN_H
+#define MU_REPLICA_HIDDEN_H
+
+/* Hidden: tracks the active instances of configured resources that no planned probe would find.
+ *
+ * An instance is hidden if resource-discovery forbids its probe, or if a change of globally-unique
+ * or replicas-per-host has given its resource another name than the one that its agent knows.
+ *
+ * Invariant: where the record of another instance is forgotten and then probed, that of a hidden
+ * instance stays until a probe under its own name, on its own node, contradicts it. Only
+ * mu_safety_must_keep_history() makes exceptions. No node is probed that has no such record. */
+
+#include "replica/apply.h"
+
+/* Returns whether the history 'id' has a number although its clone or bundle is anonymous, or
+ * lacks one although that is unique. */
+bool mu_hidden_has_former_name(const struct mu_state *state, const char *id);
+
+/* Returns whether 'last', a row of MU_SLOT_LAST, shows a hidden instance. */
+bool mu_hidden_is_instance(const struct mu_state *state, const struct mu_state_history *last);
+
+/* Launches a probe if 'resource' is hidden on 'node', and returns whether it has. */
+bool mu_hidden_launch_probe(struct mu_apply *apply, const struct mu_state_node *node,
+                            const char *resource);
+
+/* Applies the result of such a probe. Returns false if it is to be recorded like any other. */
+bool mu_hidden_on_result(struct mu_apply *apply, const struct mu_pending_op *pending,
+                         const struct mu_op_result *result);
+
+#endif /* MU_REPLICA_HIDDEN_H */
