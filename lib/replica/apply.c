@@ -64,8 +64,10 @@ mu_apply_node_reset(struct mu_apply *apply, struct mu_state_node *node)
 
             resource = row->op.resource;
             is_promoted = is_hidden && mu_evidence_may_be_promoted(state, row);
-            /* After a failed stop, only a user can vouch that the resource is inactive. */
-            is_left = (is_hidden && strcmp(row->op.name, "stop") == 0) ||
+            /* After a failed action, only a user can vouch that the resource is inactive. */
+            is_left = (is_hidden && strcmp(row->op.name, "monitor") != 0 &&
+                       mu_evidence_is_failure(row)) ||
+                      (is_hidden && strcmp(row->op.name, "stop") == 0) ||
                       mu_safety_must_keep_history(state, node, resource) ||
                       mu_evidence_runs_former_agent(state, node->id, resource);
         }
