@@ -71,6 +71,7 @@ struct kept {
     struct mu_remotes_saved remotes;
     uint64_t superseded_index; /* See superseded_index(). */
     struct mu_machine_id_list lost;
+    struct mu_hidden_saved hidden;
 };
 
 static struct mu_core_record
@@ -145,7 +146,8 @@ steps_boot(struct mu_core *core, const struct mu_event_boot *boot)
 static void
 kept_visit(struct mu_archive *archive, struct kept *kept)
 {
-    const bool has_unproven = kept->state->unproven.agents_count > 0;
+    const bool has_hidden = !mu_hidden_saved_is_empty(&kept->hidden);
+    const bool has_unproven = kept->state->unproven.agents_count > 0 || has_hidden;
     const bool has_lost = kept->lost.count > 0 || has_unproven;
 
     mu_state_visit_kept(archive, kept->state);
@@ -166,6 +168,9 @@ kept_visit(struct mu_archive *archive, struct kept *kept)
     }
     if (mu_archive_more(archive, has_unproven)) {
         mu_unproven_visit(archive, &kept->state->unproven);
+    }
+    if (mu_archive_more(archive, has_hidden)) {
+        mu_hidden_saved_visit(archive, &kept->hidden);
     }
 }
 
@@ -582,7 +587,11 @@ mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply,
         voters_restore(core, apply, *kept);
         if (is_last_membership_here(core)) {
             mu_remotes_saved_restore(apply, &kept->remotes, superseded);
+            mu_hidden_saved_restore_containers(&core->state, &kept->hidden);
         }
+    }
+    if (kept) {
+        mu_hidden_saved_restore_instances(&core->state, &kept->hidden);
     }
 }
 
@@ -620,14 +629,15 @@ superseded_index(const struct mu_core *core)
 }
 
 static bool
-is_kept_empty(const struct mu_core *core)
+is_kept_empty(struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     uint32_t ids[MU_MEMBERS_COUNT_MAX];
 
     return state->locks_count == 0 && state->tickets_count == 0 && state->removed_count == 0 &&
            state->remotes_count == 0 && down_list(state, ids) == 0 && superseded_index(core) == 0 &&
-           !MU_ANY(node, state->nodes, state->nodes_count, mu_machine_id_is_lost(node));
+           !MU_ANY(node, state->nodes, state->nodes_count, mu_machine_id_is_lost(node)) &&
+           !mu_hidden_saved_is_needed(state, &core->storage.hidden, &core->scratch);
 }
 
 /* Tickets come first: without one a site stays down until somebody grants it
@@ -673,9 +683,15 @@ kept_encode(struct mu_core *core)
     state.removed_count = removed.count;
     size = mu_body_encode(&core->scratch, mu_state_visit_kept, &state).size +
            mu_remotes_saved_size(&kept->remotes) + kept->lost.count * sizeof(*kept->lost.items);
+    if (mu_hidden_saved_is_needed(&core->state, &core->storage.hidden, &core->scratch) &&
+        size < KEPT_SIZE_MAX) {
+        kept->hidden = mu_hidden_saved_make(&core->state, &core->scratch, KEPT_SIZE_MAX - size);
+        size += mu_body_encode(&core->scratch, mu_hidden_saved_visit, &kept->hidden).size;
+    }
     state.unproven = mu_unproven_list_stored(&core->state, &core->scratch,
                                              size < KEPT_SIZE_MAX ? KEPT_SIZE_MAX - size : 0);
-    kept->remotes.is_present |= state.unproven.agents_count > 0;
+    kept->remotes.is_present |=
+        state.unproven.agents_count > 0 || !mu_hidden_saved_is_empty(&kept->hidden);
     kept->state = &state;
     kept->ring = core->membership.ring;
     kept->down_count = down_list(&state, kept->down_ids);

@@ -14,6 +14,7 @@
 #include "node/core.h"
 #include "node/reservation.h"
 #include "replica/apply.h"
+#include "replica/hidden_saved.h"
 
 /* A place in the sequence of what is stored. */
 struct mu_core_place {
@@ -89,6 +90,7 @@ struct mu_core_storage {
     struct mu_digest pending_tickets; /* Digest of the tickets that are being written. */
     struct mu_instant config_hold; /* After a failure: nothing before that. */
     struct mu_instant epoch_hold;
+    struct mu_hidden_saved_cache hidden;
 };
 
 /* storage.c: what the disk promises. */

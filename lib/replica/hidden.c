@@ -81,16 +81,21 @@ mu_hidden_launch_probe(struct mu_apply *apply, const struct mu_state_node *node,
     return true;
 }
 
+static const struct mu_state_history *
+probed_record_find(const struct mu_state *state, const struct mu_pending_op *pending)
+{
+    return pending->task == MU_TASK_MONITOR && pending->op.interval_ms == 0
+               ? mu_evidence_find_last_op(state, pending->node_id, pending->op.resource)
+               : NULL;
+}
+
 bool
 mu_hidden_on_result(struct mu_apply *apply, const struct mu_pending_op *pending,
                     const struct mu_op_result *result)
 {
     struct mu_state *state = apply->state;
     struct mu_state_node *node = mu_state_get_node(state, pending->node_id);
-    const struct mu_state_history *last =
-        pending->task == MU_TASK_MONITOR && pending->op.interval_ms == 0
-            ? mu_evidence_find_last_op(state, pending->node_id, pending->op.resource)
-            : NULL;
+    const struct mu_state_history *last = probed_record_find(state, pending);
     const bool has_exited = result->end == MU_OP_END_EXITED;
 
     if (!last || !mu_hidden_is_instance(state, last)) {
@@ -103,7 +108,50 @@ mu_hidden_on_result(struct mu_apply *apply, const struct mu_pending_op *pending,
                                                                .resource = pending->op.resource});
         return true;
     }
+    if (mu_hidden_is_unverified(state, last)) {
+        mu_apply_touch(apply);
+        return false;
+    }
     /* The record is better evidence than a probe, unless the role has changed. */
     return !has_exited ||
            result->rc != (mu_evidence_may_be_promoted(state, last) ? MU_RC_OK : MU_RC_PROMOTED);
+}
+
+bool
+mu_hidden_is_unverified(const struct mu_state *state, const struct mu_state_history *last)
+{
+    /* A real probe expects "not running", and has a digest. */
+    return last->slot == MU_SLOT_LAST && !*last->params_digest && last->rc == last->expected_rc &&
+           strcmp(last->op.name, "monitor") == 0 && !mu_evidence_is_presumed(state, last) &&
+           mu_hidden_is_instance(state, last);
+}
+
+void
+mu_hidden_probe_unverified(struct mu_apply *apply)
+{
+    const struct mu_state *state = apply->state;
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
+
+    while ((row = mu_state_next_history(state, &cursor))) {
+        if (mu_hidden_is_unverified(state, row)) {
+            (void)mu_hidden_launch_probe(apply, mu_state_find_node(state, row->node_id),
+                                         row->op.resource);
+        }
+    }
+}
+
+bool
+mu_hidden_is_verifying(const struct mu_state *state)
+{
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *pending = &state->pending_ops[i];
+        const struct mu_state_history *last = probed_record_find(state, pending);
+
+        if (last && mu_hidden_is_unverified(state, last) &&
+            mu_state_is_reachable(state, pending->node_id)) {
+            return true;
+        }
+    }
+    return false;
 }

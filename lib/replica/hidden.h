@@ -28,4 +28,14 @@ bool mu_hidden_launch_probe(struct mu_apply *apply, const struct mu_state_node *
 bool mu_hidden_on_result(struct mu_apply *apply, const struct mu_pending_op *pending,
                          const struct mu_op_result *result);
 
+/* Returns whether 'last' shows a hidden instance that no agent has reported, as after a cold start;
+ * see hidden_saved.h. */
+bool mu_hidden_is_unverified(const struct mu_state *state, const struct mu_state_history *last);
+
+/* Call it with a new plan. Launches the probes of such instances, and then drops the plan. */
+void mu_hidden_probe_unverified(struct mu_apply *apply);
+
+/* Returns whether such a probe runs. The plan takes its instance for active, perhaps wrongly. */
+bool mu_hidden_is_verifying(const struct mu_state *state);
+
 #endif /* MU_REPLICA_HIDDEN_H */

@@ -14,6 +14,7 @@
 #include "replica/feature.h"
 #include "replica/fence.h"
 #include "replica/former_agent.h"
+#include "replica/hidden.h"
 #include "replica/grace.h"
 #include "replica/old_reason.h"
 #include "replica/removed.h"
@@ -259,7 +260,8 @@ limit_find(const struct mu_state *state, const struct mu_state_action *action)
     if (mu_remotes_is_connection(state, &action->agent)) {
         return connection_limit(state, action);
     }
-    if (brings_early(state, action, node)) {
+    if (brings_early(state, action, node) ||
+        (action->task != MU_TASK_MONITOR && mu_hidden_is_verifying(state))) {
         return LIMIT_BUSY;
     }
     for (uint32_t i = 0; i < state->members_count; i++) {
@@ -824,6 +826,7 @@ mu_runner_install(struct mu_apply *apply, const struct mu_body_decide *body)
                    state->actions_count);
     mu_apply_remote_on_new_plan(apply);
     mu_former_agent_drop_stopped(state);
+    mu_hidden_probe_unverified(apply);
     mu_runner_advance(apply);
 }
 

@@ -927,7 +927,7 @@ is_record_credible(const struct mu_state *state, const struct mu_state_node *nod
 
     return !mu_evidence_is_failure(last) && !mu_evidence_has_exited(state, last) &&
            (strcmp(last->op.name, "monitor") != 0 || mu_evidence_may_be_promoted(state, last) ||
-            !mu_safety_may_run(state, resource, node));
+            mu_hidden_is_unverified(state, last) || !mu_safety_may_run(state, resource, node));
 }
 
 bool

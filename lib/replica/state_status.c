@@ -16,6 +16,7 @@
 #include "replica/drill_fence.h"
 #include "replica/feature.h"
 #include "replica/fence.h"
+#include "replica/hidden.h"
 #include "replica/old_reason.h"
 #include "replica/remotes.h"
 #include "replica/removed.h"
@@ -184,6 +185,18 @@ former_container(const struct mu_state *state, const struct mu_state_history *ro
                : NULL;
 }
 
+/* Until a voter can probe a restored instance, only the safety check takes that for active. A plan
+ * would fence the node despite startup-fencing=false, or restart the instance on another node. */
+static bool
+is_withheld(const struct mu_state *state, const struct mu_state_history *row)
+{
+    const struct mu_state_node *node =
+        mu_hidden_is_unverified(state, row) ? mu_state_find_node(state, row->node_id) : NULL;
+
+    return node && mu_state_is_voter(node) &&
+           (node->state == MU_NODE_STATE_UNKNOWN || node->state == MU_NODE_STATE_PENDING);
+}
+
 /* Rows are sorted by resource: each run of them is one resource. */
 static void
 histories_fill(const struct mu_state *state, uint32_t node_id,
@@ -199,7 +212,11 @@ histories_fill(const struct mu_state *state, uint32_t node_id,
         const struct mu_state_history *row = &history->rows[i];
         struct mu_status_resource *resource;
 
-        if (i == 0 || strcmp(row->op.resource, history->rows[i - 1].op.resource) != 0) {
+        if (is_withheld(state, row)) {
+            continue;
+        }
+        if (to->resources_count == 0 ||
+            strcmp(row->op.resource, resources[to->resources_count - 1].id) != 0) {
             resource = &resources[to->resources_count++];
             resource->id = row->op.resource;
             resource->class_name = row->agent.class_name;

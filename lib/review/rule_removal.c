@@ -350,7 +350,7 @@ mu_rule_check_undiscoverable(struct mu_review *review)
             const char *id = after->config->resources[place->primitive].id;
             const char *message = mu_text_make(
                 review->arena,
-                "resource \"%s\" is active on node \"%s\" and would no longer be probed there, so it can run twice if the cluster restarts before it has stopped",
+                "resource \"%s\" is active on node \"%s\" and would no longer be probed there, so it can run twice if the cluster restarts during this change",
                 id, after->status->nodes[place->node].name);
 
             mu_rule_report(review, id, message)->remedies.advice =

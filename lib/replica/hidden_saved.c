@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "replica/hidden_saved.h"
+
+#include <string.h>
+
+#include "replica/evidence.h"
+#include "replica/feature.h"
+#include "replica/hidden.h"
+#include "replica/remotes.h"
+#include "wire/list.h"
+
+/* The stored size of an entry without its strings. */
+enum { ENTRY_SIZE = 5 * sizeof(uint64_t) };
+
+/* A ban without discovery is the remedy for a probe that fails, so that probe is not repeated. */
+static bool
+is_saved(const struct mu_state *state, const struct mu_state_history *row)
+{
+    return row->slot == MU_SLOT_LAST && mu_hidden_is_instance(state, row) &&
+           (strcmp(row->op.name, "monitor") != 0 || !mu_evidence_is_failure(row) ||
+            mu_hidden_has_former_name(state, row->op.resource));
+}
+
+struct mu_hidden_saved
+mu_hidden_saved_make(const struct mu_state *state, struct mu_arena *arena, size_t size_max)
+{
+    MU_VEC(struct mu_hidden_saved_instance) instances = {0};
+    MU_VEC(struct mu_pair) containers = {0};
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
+    size_t size = 0;
+
+    if (mu_state_level(state) < MU_FEATURE_HIDDEN) {
+        return (struct mu_hidden_saved){0};
+    }
+    for (uint32_t i = 0; i < state->nodes_count && size < size_max; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        const char *former = node->remote.kind == MU_REMOTE_KIND_GUEST
+                                 ? mu_state_get_attribute(node, MU_STATUS_FORMER_CONTAINER)
+                                 : NULL;
+
+        if (former) {
+            size += ENTRY_SIZE + strlen(node->name) + strlen(former);
+            *mu_vec_add(arena, &containers) = (struct mu_pair){node->name, former};
+        }
+    }
+    while (size < size_max && (row = mu_state_next_history(state, &cursor))) {
+        if (is_saved(state, row)) {
+            size += ENTRY_SIZE + strlen(row->op.resource) + strlen(row->agent.class_name) +
+                    strlen(row->agent.provider) + strlen(row->agent.type);
+            *mu_vec_add(arena, &instances) = (struct mu_hidden_saved_instance){
+                .node_id = row->node_id,
+                .resource = row->op.resource,
+                .agent = row->agent,
+                .may_be_promoted = mu_evidence_may_be_promoted(state, row)};
+        }
+    }
+    return (struct mu_hidden_saved){instances.items, (uint32_t)instances.count, containers.items,
+                                    (uint32_t)containers.count};
+}
+
+bool
+mu_hidden_saved_is_empty(const struct mu_hidden_saved *saved)
+{
+    return saved->instances_count == 0 && saved->containers_count == 0;
+}
+
+bool
+mu_hidden_saved_is_needed(const struct mu_state *state, struct mu_hidden_saved_cache *cache,
+                          struct mu_arena *scratch)
+{
+    const uint64_t stamp = state->view + state->config_index + state->plan_number;
+
+    if (stamp != cache->stamp) {
+        const struct mu_hidden_saved first = mu_hidden_saved_make(state, scratch, 1);
+
+        cache->stamp = stamp;
+        cache->is_needed = !mu_hidden_saved_is_empty(&first);
+    }
+    return cache->is_needed;
+}
+
+static void
+instance_visit(struct mu_archive *archive, struct mu_hidden_saved_instance *instance)
+{
+    mu_archive_u32(archive, &instance->node_id);
+    mu_archive_text(archive, &instance->resource);
+    mu_archive_text(archive, &instance->agent.class_name);
+    mu_archive_text(archive, &instance->agent.provider);
+    mu_archive_text(archive, &instance->agent.type);
+    mu_archive_bool(archive, &instance->may_be_promoted);
+}
+
+void
+mu_hidden_saved_visit(struct mu_archive *archive, struct mu_hidden_saved *saved)
+{
+    MU_ARCHIVE_LIST(archive, saved->instances, saved->instances_count, instance_visit);
+    mu_archive_pairs(archive, &saved->containers, &saved->containers_count);
+}
+
+static void
+instance_restore(struct mu_state *state, const struct mu_hidden_saved_instance *instance)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, instance->node_id);
+    const uint32_t primitive = mu_state_find_primitive(state->config, instance->resource);
+    struct mu_state_history *row;
+
+    if (!node || node->state == MU_NODE_STATE_DOWN || mu_remotes_was_down(node) ||
+        primitive == MU_CONFIG_NONE ||
+        mu_evidence_find_last_op(state, node->id, instance->resource)) {
+        return;
+    }
+    row = mu_state_put_history(state, &(struct mu_state_history){.node_id = node->id,
+                                                                 .op.resource = instance->resource,
+                                                                 .op.name = "monitor",
+                                                                 .slot = MU_SLOT_LAST});
+    row->rc = row->expected_rc = instance->may_be_promoted ? MU_RC_PROMOTED : MU_RC_OK;
+    row->status = MU_OP_STATUS_DONE;
+    row->agent_class = state->config->resources[primitive].agent_class;
+    row->agent.class_name = mu_state_text(state, instance->agent.class_name);
+    row->agent.provider = mu_state_text(state, instance->agent.provider);
+    row->agent.type = mu_state_text(state, instance->agent.type);
+    row->call_id = state->next_call_id++;
+    row->changed_ms = state->wall_ms;
+    if (!mu_hidden_is_instance(state, row)) {
+        /* The plan has the probe. */
+        (void)mu_state_forget(
+            state, &(struct mu_state_filter){.node_id = node->id, .resource = instance->resource});
+    }
+}
+
+void
+mu_hidden_saved_restore_instances(struct mu_state *state, const struct mu_hidden_saved *saved)
+{
+    for (uint32_t i = 0; mu_state_level(state) >= MU_FEATURE_HIDDEN && i < saved->instances_count;
+         i++) {
+        instance_restore(state, &saved->instances[i]);
+    }
+}
+
+void
+mu_hidden_saved_restore_containers(struct mu_state *state, const struct mu_hidden_saved *saved)
+{
+    for (uint32_t i = 0; mu_state_level(state) >= MU_FEATURE_HIDDEN && i < saved->containers_count;
+         i++) {
+        const struct mu_pair *pair = &saved->containers[i];
+        struct mu_state_node *guest = mu_state_get_node(state, mu_state_remote_id(pair->name));
+
+        if (guest && guest->remote.kind == MU_REMOTE_KIND_GUEST &&
+            !mu_text_equal_or_null(mu_remotes_find_container(state, guest), pair->value)) {
+            (void)mu_state_set_attribute(state, guest, MU_STATUS_FORMER_CONTAINER, pair->value);
+            (void)mu_state_set_attribute(state, guest, MU_REMOTES_CONTAINER,
+                                         mu_remotes_find_container(state, guest));
+        }
+    }
+}
