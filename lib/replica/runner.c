@@ -14,8 +14,8 @@
 #include "replica/feature.h"
 #include "replica/fence.h"
 #include "replica/former_agent.h"
-#include "replica/hidden.h"
 #include "replica/grace.h"
+#include "replica/hidden.h"
 #include "replica/old_reason.h"
 #include "replica/removed.h"
 #include "replica/safety.h"
@@ -260,8 +260,7 @@ limit_find(const struct mu_state *state, const struct mu_state_action *action)
     if (mu_remotes_is_connection(state, &action->agent)) {
         return connection_limit(state, action);
     }
-    if (brings_early(state, action, node) ||
-        (action->task != MU_TASK_MONITOR && mu_hidden_is_verifying(state))) {
+    if (brings_early(state, action, node)) {
         return LIMIT_BUSY;
     }
     for (uint32_t i = 0; i < state->members_count; i++) {
@@ -288,7 +287,10 @@ limit_find(const struct mu_state *state, const struct mu_state_action *action)
                    options->migration_limit))) {
         return LIMIT_BUSY;
     }
-    return load.is_busy ? LIMIT_BUSY : LIMIT_NONE;
+    /* This comes last, because it visits all pending operations. */
+    return load.is_busy || (action->task != MU_TASK_MONITOR && mu_hidden_is_verifying(state))
+               ? LIMIT_BUSY
+               : LIMIT_NONE;
 }
 
 static bool
