@@ -574,6 +574,18 @@ START_TEST(a_failed_monitor_begins_a_timeline)
 }
 END_TEST
 
+START_TEST(a_pseudo_action_is_no_scheduled_operation)
+{
+    struct mu_state_action actions[] = {{.kind = MU_ACTION_PSEUDO, .task = MU_TASK_START},
+                                        {.kind = MU_ACTION_RESOURCE, .task = MU_TASK_START}};
+
+    state.plan_number++;
+    state.actions = actions;
+    state.actions_count = 2;
+    ck_assert_str_eq(text_of(look(2000, false), "text"), "scheduled operations: 1 start");
+}
+END_TEST
+
 START_TEST(a_failed_start_is_noted_once)
 {
     json_t *answer = newest_of(history, 100);
@@ -912,6 +924,7 @@ main(void)
     tcase_add_test(all, only_a_failed_operation_quotes_its_agent);
     tcase_add_test(all, failures_are_timed_and_only_the_last_hundred_kept);
     tcase_add_test(all, a_failed_monitor_begins_a_timeline);
+    tcase_add_test(all, a_pseudo_action_is_no_scheduled_operation);
     tcase_add_test(all, a_failed_start_is_noted_once);
     tcase_add_test(all, an_old_failure_is_no_news_to_a_joining_node);
     tcase_add_test(all, the_next_daemon_knows_what_was);

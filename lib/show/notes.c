@@ -1000,7 +1000,8 @@ note_plan(struct pass *pass)
         return;
     }
     for (uint32_t i = 0; i < pass->state->actions_count; i++) {
-        if (pass->state->actions[i].task <= MU_TASK_PSEUDO &&
+        if (pass->state->actions[i].kind != MU_ACTION_PSEUDO &&
+            pass->state->actions[i].task <= MU_TASK_PSEUDO &&
             !mu_remotes_is_retrying_connection(pass->state, pass->state->actions[i].op.resource)) {
             counts[pass->state->actions[i].task]++;
         }
@@ -1117,7 +1118,8 @@ compare_outlook(struct pass *pass)
                        "the cluster now %s", now->text);
         if (strcmp(now->text, before->text) == 0) {
             mu_text_format(text, sizeof(text),
-                           "the cluster still %s; more %s would now cause an outage by failing",
+                           "the cluster still %s; there are now more %s whose failure "
+                           "would cause an outage",
                            now->text,
                            now->lost_nodes > before->lost_nodes ? "nodes" : "pairs of nodes");
         }
