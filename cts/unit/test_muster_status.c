@@ -238,6 +238,25 @@ heading_of(const json_t *status)
     return mu_arena_strndup(&arena, text.data, strcspn(text.data, "\n"));
 }
 
+START_TEST(an_earlier_fencing_does_not_explain_an_offline_node)
+{
+    struct mu_muster_status_view view = {.width = 300};
+    struct mu_text_buffer text;
+    json_t *status = load("healthy");
+    json_t *later = json_pack("{s:s, s:b, s:s}", "state", "offline", "online", 0, "since",
+                              "2026-11-21T19:00:00.000Z");
+
+    ck_assert_int_eq(json_object_update(json_array_get(json_object_get(status, "nodes"), 1), later),
+                     0);
+    mu_text_buffer_init(&text, &arena);
+    mu_muster_status_render(status, &view, &text);
+    ck_assert_ptr_nonnull(strstr(text.data, "offline"));
+    ck_assert_ptr_null(strstr(text.data, "fenced"));
+    json_decref(later);
+    json_decref(status);
+}
+END_TEST
+
 START_TEST(a_node_that_waits_for_the_start_is_up)
 {
     json_t *status =
@@ -312,6 +331,7 @@ main(void)
     tcase_add_test(tcase, a_healthy_cluster_that_tolerates_nothing_is_at_risk);
     tcase_add_test(tcase, a_node_that_waits_does_not_deny_quorum);
     tcase_add_test(tcase, a_node_that_waits_for_the_start_is_up);
+    tcase_add_test(tcase, an_earlier_fencing_does_not_explain_an_offline_node);
     tcase_add_test(tcase, a_command_is_not_wrapped);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);

@@ -437,6 +437,7 @@ node_note(const struct page *page, const json_t *node)
                                            mu_field_time_or(node, "since", 0) >
                                                mu_field_time_or(one, "ended", 0) + SAME_MOMENT_MS);
         if (is_back && (mu_field_is_true(node, "unclean") ||
+                        mu_field_text_equals(node, "state", "offline") ||
                         page->now_ms - mu_field_time_or(one, "ended", 0) > FENCING_NEWS_MS)) {
             break; /* History. */
         }
