@@ -196,7 +196,7 @@ property stonith-enabled=true
         self.good("configure", "primitive", "majority", DUMMY)
         self.good("cluster", "force-start", "--yes", node="node3")
         self.good("configure", "primitive", "minority", DUMMY, node="node3")
-        self.lab.wait(lambda: "fencing completed" in self.good("timeline", node="node3"),
+        self.lab.wait(lambda: "node confirmed down" in self.good("timeline", node="node3"),
                       "the timeline has the confirmation")
         self.lab.rejoin("node3")
 

@@ -86,7 +86,7 @@ write_timelines(const struct mu_tool *tool, const json_t *list)
         const char *words;
     } steps[] = {
         {"fence_asked_after_ms", "fencing requested"},
-        {"fence_done_after_ms", "fencing completed"},
+        {"fence_done_after_ms", "node confirmed down"},
         {"first_start_after_ms", "first start attempted"},
         {"settled_after_ms", "cluster idle"},
     };
