@@ -33,13 +33,13 @@
 tolerates 1 node failure
 
 Resources go down if
-  resource web fails on its current node: 1 down
+  resource web fails on its current node: 1 resource down
     web: it is blocked until an administrator intervenes (on-fail=block)
-  nodes n1 and n2 fail: 1 down
+  nodes n1 and n2 fail: 1 resource down
     web: the remaining nodes have no quorum (1 of 3 votes)
-  nodes n1 and n3 fail: 1 down
+  nodes n1 and n3 fail: 1 resource down
     web: the remaining nodes have no quorum (1 of 3 votes)
-  nodes n2 and n3 fail: 1 down
+  nodes n2 and n3 fail: 1 resource down
     web: the remaining nodes have no quorum (1 of 3 votes)
 
 The cluster is degraded if
@@ -48,12 +48,12 @@ The cluster is degraded if
       if the node fails, its resources are not recovered
 
 All resources remain available if
-  node n1 fails: 1 moved
+  node n1 fails: 1 resource moved
     web: would be moved only to rebalance the cluster; set resource-stickiness=1
       to keep it in place
-  node n2 fails: 1 moved
-  node n1 is put in standby: 1 moved
-  node n2 is put in standby: 1 moved
+  node n2 fails: 1 resource moved
+  node n1 is put in standby: 1 resource moved
+  node n2 is put in standby: 1 resource moved
   node n3 fails
   node n3 is put in standby
 -->

@@ -44,16 +44,16 @@
 tolerates 1 node failure
 
 Resources go down if
-  resource nginx fails on its current node: 1 down
+  resource nginx fails on its current node: 1 resource down
     nginx: no node can run it
       on web-0, its fail count (INFINITY) has reached migration-threshold
-  nodes n1 and n2 fail: 1 down
+  nodes n1 and n2 fail: 1 resource down
     nginx: the remaining nodes have no quorum (1 of 3 votes)
-  nodes n1 and n3 fail: 1 down
+  nodes n1 and n3 fail: 1 resource down
     nginx: the remaining nodes have no quorum (1 of 3 votes)
-  nodes n2 and n3 fail: 1 down
+  nodes n2 and n3 fail: 1 resource down
     nginx: the remaining nodes have no quorum (1 of 3 votes)
-  nodes r1 and r2 fail: 1 down
+  nodes r1 and r2 fail: 1 resource down
     nginx: no node can run it
       r1 is down
       on n1, location web-where forbids it: #uname is n1, not r1 and #uname is
@@ -69,8 +69,8 @@ The cluster is degraded if
       if the node fails, its resources are not recovered
 
 All resources remain available if
-  node r1 fails: 1 moved
-  node r1 is put in standby: 1 moved
+  node r1 fails: 1 resource moved
+  node r1 is put in standby: 1 resource moved
   node n1 fails
   node n2 fails
   node n3 fails

@@ -48,35 +48,35 @@
 cannot tolerate a node failure: db is not recovered if n1 fails
 
 Resources go down if
-  node n2 fails: 1 down, 1 moved
+  node n2 fails: 1 resource down, 1 moved
     bare: no node can run it
       on n1, location bare-not-n1 forbids it
       on n3, location bare-not-n3 forbids it
-  node n2 is put in standby: 1 down, 1 moved
+  node n2 is put in standby: 1 resource down, 1 moved
     bare: no node can run it
       on n1, location bare-not-n1 forbids it
       on n3, location bare-not-n3 forbids it
-  node n1 fails: 1 down
+  node n1 fails: 1 resource down
     db: no node can run it
       on n2, location tied-not-n2 forbids it
       on n3, location tied-not-n3 forbids it
-  resource app fails on its current node: 1 down
+  resource app fails on its current node: 1 resource down
     app: no node can run it
       on free-0, its fail count (INFINITY) has reached migration-threshold
-  resource tied fails on its current node: 1 down
+  resource tied fails on its current node: 1 resource down
     db: no node can run it
       on n1, its fail count (INFINITY) has reached migration-threshold
       on n2, location tied-not-n2 forbids it
       on n3, location tied-not-n3 forbids it
-  resource db fails on its current node: 1 down
+  resource db fails on its current node: 1 resource down
     db: no node can run it
       on tied-0, its fail count (INFINITY) has reached migration-threshold
-  resource bare fails on its current node: 1 down
+  resource bare fails on its current node: 1 resource down
     bare: no node can run it
       on n1, location bare-not-n1 forbids it
       on n2, its fail count (INFINITY) has reached migration-threshold
       on n3, location bare-not-n3 forbids it
-  node n1 is put in standby: 1 down
+  node n1 is put in standby: 1 resource down
     db: no node can run it
       on n2, location tied-not-n2 forbids it
       on n3, location tied-not-n3 forbids it

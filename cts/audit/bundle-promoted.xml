@@ -43,7 +43,7 @@
 cannot tolerate a node failure: db is not recovered if n1 fails
 
 Resources go down if
-  node n1 fails: 2 down
+  node n1 fails: 2 resources down
     db: no instance is promoted
     vip: no node can run it
       on n2, db:0's agent has not set a promotion score (attribute master-db)
@@ -52,7 +52,7 @@ Resources go down if
       on n3, db:0's agent has not set a promotion score (attribute master-db)
       colocation vip-with-store keeps vip with store, which has no promoted
         instance
-  resource db fails on its current node: 2 down
+  resource db fails on its current node: 2 resources down
     db: no instance is promoted
     vip: no node can run it
       on n1, db:0's agent has not set a promotion score (attribute master-db)
@@ -64,7 +64,7 @@ Resources go down if
       on n3, db:0's agent has not set a promotion score (attribute master-db)
       colocation vip-with-store keeps vip with store, which has no promoted
         instance
-  node n1 is put in standby: 2 down
+  node n1 is put in standby: 2 resources down
     db: no instance is promoted
     vip: no node can run it
       on n2, db:0's agent has not set a promotion score (attribute master-db)
@@ -73,29 +73,29 @@ Resources go down if
       on n3, db:0's agent has not set a promotion score (attribute master-db)
       colocation vip-with-store keeps vip with store, which has no promoted
         instance
-  resource vip fails on its current node: 1 down
+  resource vip fails on its current node: 1 resource down
     vip: no node can run it
       on n1, its fail count (INFINITY) has reached migration-threshold
       on n2, colocation vip-with-store keeps it with store, which is promoted on
         n1
       on n3, colocation vip-with-store keeps it with store, which is promoted on
         n1
-  nodes n2 and n3 fail: 2 down
+  nodes n2 and n3 fail: 2 resources down
     db, vip: the remaining nodes have no quorum (1 of 3 votes)
 
 The cluster is degraded if
   fence device power fails
     n1, n2, n3: no other fence device can fence this node
       if the node fails, its resources are not recovered
-  node n2 fails: 1 degraded
+  node n2 fails: 1 resource degraded
     db: 2 of 3 instances remain
-  node n3 fails: 1 degraded
+  node n3 fails: 1 resource degraded
     db: 2 of 3 instances remain
-  resource store fails on its current node: 1 degraded
+  resource store fails on its current node: 1 resource degraded
     db: 2 of 3 instances remain
-  node n2 is put in standby: 1 degraded
+  node n2 is put in standby: 1 resource degraded
     db: 2 of 3 instances remain
-  node n3 is put in standby: 1 degraded
+  node n3 is put in standby: 1 resource degraded
     db: 2 of 3 instances remain
 
 2 more scenarios without new findings; use -v to show them

@@ -39,31 +39,31 @@
 cannot tolerate a node failure: vip is already down
 
 Resources go down if
-  nodes n1 and n2 fail: 1 down
+  nodes n1 and n2 fail: 1 resource down
     db: the remaining nodes have no quorum (1 of 3 votes)
-  nodes n1 and n3 fail: 1 down
+  nodes n1 and n3 fail: 1 resource down
     db: the remaining nodes have no quorum (1 of 3 votes)
-  nodes n2 and n3 fail: 1 down
+  nodes n2 and n3 fail: 1 resource down
     db: the remaining nodes have no quorum (1 of 3 votes)
 
 The cluster is degraded if
   fence device power fails
     n1, n2, n3: no other fence device can fence this node
       if the node fails, its resources are not recovered
-  node n1 fails: 1 degraded
+  node n1 fails: 1 resource degraded
     db: 2 of 3 instances remain
-  node n2 fails: 1 degraded
+  node n2 fails: 1 resource degraded
     db: 2 of 3 instances remain
-  node n3 fails: 1 degraded
+  node n3 fails: 1 resource degraded
     db: 2 of 3 instances remain
-  resource store fails on its current node: 1 degraded
+  resource store fails on its current node: 1 resource degraded
     db: 2 of 3 instances remain
-  resource db fails on its current node: 1 degraded
+  resource db fails on its current node: 1 resource degraded
     db: 2 of 3 instances remain
-  node n1 is put in standby: 1 degraded
+  node n1 is put in standby: 1 resource degraded
     db: 2 of 3 instances remain
-  node n2 is put in standby: 1 degraded
+  node n2 is put in standby: 1 resource degraded
     db: 2 of 3 instances remain
-  node n3 is put in standby: 1 degraded
+  node n3 is put in standby: 1 resource degraded
     db: 2 of 3 instances remain
 -->

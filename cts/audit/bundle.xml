@@ -42,32 +42,32 @@
 tolerates 1 node failure
 
 Resources go down if
-  nodes n1 and n2 fail: 3 down
+  nodes n1 and n2 fail: 3 resources down
     cache, vip, nginx: the remaining nodes have no quorum (1 of 3 votes)
-  nodes n1 and n3 fail: 3 down
+  nodes n1 and n3 fail: 3 resources down
     cache, vip, nginx: the remaining nodes have no quorum (1 of 3 votes)
-  nodes n2 and n3 fail: 3 down
+  nodes n2 and n3 fail: 3 resources down
     cache, vip, nginx: the remaining nodes have no quorum (1 of 3 votes)
 
 The cluster is degraded if
   fence device power fails
     n1, n2, n3: no other fence device can fence this node
       if the node fails, its resources are not recovered
-  node n2 fails: 2 degraded, 1 moved
+  node n2 fails: 2 resources degraded, 1 moved
     cache, nginx: 2 of 3 instances remain
-  node n2 is put in standby: 2 degraded, 1 moved
+  node n2 is put in standby: 2 resources degraded, 1 moved
     cache, nginx: 2 of 3 instances remain
-  node n1 fails: 2 degraded
+  node n1 fails: 2 resources degraded
     cache, nginx: 2 of 3 instances remain
-  node n3 fails: 2 degraded
+  node n3 fails: 2 resources degraded
     cache, nginx: 2 of 3 instances remain
-  node n1 is put in standby: 2 degraded
+  node n1 is put in standby: 2 resources degraded
     cache, nginx: 2 of 3 instances remain
-  node n3 is put in standby: 2 degraded
+  node n3 is put in standby: 2 resources degraded
     cache, nginx: 2 of 3 instances remain
-  resource web fails on its current node: 1 degraded, 1 moved
+  resource web fails on its current node: 1 resource degraded, 1 moved
     nginx: 2 of 3 instances remain
-  resource nginx fails on its current node: 1 degraded
+  resource nginx fails on its current node: 1 resource degraded
     nginx: 2 of 3 instances remain
 
 2 more scenarios without new findings; use -v to show them

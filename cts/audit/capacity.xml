@@ -36,33 +36,33 @@
 cannot tolerate a node failure: c is not recovered if n1 fails
 
 Resources go down if
-  node n1 fails: 1 down, 2 moved
+  node n1 fails: 1 resource down, 2 moved
     c: no node can run it
       on n2, it needs memory=6 but the free capacity is 4
       on n3, it needs memory=6 but the free capacity is 4
     a: would be moved only to rebalance the cluster; set resource-stickiness=1
       to keep it in place
-  node n2 fails: 1 down, 2 moved
+  node n2 fails: 1 resource down, 2 moved
     c: no node can run it
       on n1, it needs memory=6 but the free capacity is 4
       on n3, it needs memory=6 but the free capacity is 4
-  node n1 is put in standby: 1 down, 2 moved
+  node n1 is put in standby: 1 resource down, 2 moved
     c: no node can run it
       on n2, it needs memory=6 but the free capacity is 4
       on n3, it needs memory=6 but the free capacity is 4
-  node n2 is put in standby: 1 down, 2 moved
+  node n2 is put in standby: 1 resource down, 2 moved
     c: no node can run it
       on n1, it needs memory=6 but the free capacity is 4
       on n3, it needs memory=6 but the free capacity is 4
-  node n3 fails: 1 down, 1 moved
+  node n3 fails: 1 resource down, 1 moved
     c: no node can run it
       on n1, it needs memory=6 but the free capacity is 4
       on n2, it needs memory=6 but the free capacity is 4
-  node n3 is put in standby: 1 down, 1 moved
+  node n3 is put in standby: 1 resource down, 1 moved
     c: no node can run it
       on n1, it needs memory=6 but the free capacity is 4
       on n2, it needs memory=6 but the free capacity is 4
-  resource c fails on its current node: 1 down
+  resource c fails on its current node: 1 resource down
     c: no node can run it
       on n1, its fail count (INFINITY) has reached migration-threshold
       on n2, it needs memory=6 but the free capacity is 4

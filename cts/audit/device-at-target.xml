@@ -38,9 +38,9 @@
 cannot tolerate a node failure: n1 cannot be fenced (no other node can run its fence device)
 
 Resources go down if
-  node n1 fails: 1 down
+  node n1 fails: 1 resource down
     web: n1 cannot be fenced (no other node can run its fence device)
-  nodes n2 and n3 fail: 1 down
+  nodes n2 and n3 fail: 1 resource down
     web: the remaining nodes have no quorum (1 of 3 votes)
 
 The cluster is degraded if
@@ -55,7 +55,7 @@ The cluster is degraded if
       if the node fails, its resources are not recovered
 
 All resources remain available if
-  node n1 is put in standby: 1 moved
+  node n1 is put in standby: 1 resource moved
   node n2 fails
   node n3 fails
   node n2 is put in standby

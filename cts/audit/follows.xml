@@ -38,31 +38,31 @@
 cannot tolerate a node failure: app is not recovered if n3 fails
 
 Resources go down if
-  node n3 fails: 2 down
+  node n3 fails: 2 resources down
     app: disk: on n1, location ban-disk-n1 forbids it
       colocation app-with-disk keeps app with disk, which cannot run
     disk: no node can run it
       on n1, location ban-disk-n1 forbids it
       on n2, location ban-disk-n2 forbids it
-  resource disk fails on its current node: 2 down
+  resource disk fails on its current node: 2 resources down
     app: disk: on n1, location ban-disk-n1 forbids it
       colocation app-with-disk keeps app with disk, which cannot run
     disk: no node can run it
       on n1, location ban-disk-n1 forbids it
       on n2, location ban-disk-n2 forbids it
       on n3, its fail count (INFINITY) has reached migration-threshold
-  node n3 is put in standby: 2 down
+  node n3 is put in standby: 2 resources down
     app: disk: on n1, location ban-disk-n1 forbids it
       colocation app-with-disk keeps app with disk, which cannot run
     disk: no node can run it
       on n1, location ban-disk-n1 forbids it
       on n2, location ban-disk-n2 forbids it
-  resource app fails on its current node: 1 down
+  resource app fails on its current node: 1 resource down
     app: no node can run it
       on n1, colocation app-with-disk keeps it with disk, which is placed on n3
       on n2, colocation app-with-disk keeps it with disk, which is placed on n3
       on n3, its fail count (INFINITY) has reached migration-threshold
-  nodes n1 and n2 fail: 2 down
+  nodes n1 and n2 fail: 2 resources down
     app, disk: the remaining nodes have no quorum (1 of 3 votes)
 
 The cluster is degraded if

@@ -39,11 +39,11 @@
 tolerates 1 node failure
 
 Resources go down if
-  nodes n1 and n2 fail: 2 down
+  nodes n1 and n2 fail: 2 resources down
     a, b: the remaining nodes have no quorum (1 of 3 votes)
-  nodes n1 and n3 fail: 2 down
+  nodes n1 and n3 fail: 2 resources down
     a, c: the remaining nodes have no quorum (1 of 3 votes)
-  nodes n2 and n3 fail: 2 down
+  nodes n2 and n3 fail: 2 resources down
     b, c: the remaining nodes have no quorum (1 of 3 votes)
 
 The cluster is degraded if
@@ -52,12 +52,12 @@ The cluster is degraded if
       if the node fails, its resources are not recovered
 
 All resources remain available if
-  node n1 fails: 1 moved
-  node n2 fails: 1 moved
-  node n3 fails: 1 moved
-  node n1 is put in standby: 1 moved
-  node n2 is put in standby: 1 moved
-  node n3 is put in standby: 1 moved
+  node n1 fails: 1 resource moved
+  node n2 fails: 1 resource moved
+  node n3 fails: 1 resource moved
+  node n1 is put in standby: 1 resource moved
+  node n2 is put in standby: 1 resource moved
+  node n3 is put in standby: 1 resource moved
 
 3 more scenarios without new findings; use -v to show them
 -->

@@ -55,7 +55,7 @@
 cannot tolerate a node failure: db is not recovered if n1 fails
 
 Resources go down if
-  node n1 fails: 2 down, 1 moved
+  node n1 fails: 2 resources down, 1 moved
     db: no node can run it
       g2 is down
       on g1, location db-where forbids it: #uname is g1, not g2
@@ -66,7 +66,7 @@ Resources go down if
         of resource cannot run on a remote node
       on n2, location vm2-where forbids it: #uname is n2, not n1
       on n3, location vm2-where forbids it: #uname is n3, not n1
-  node n1 is put in standby: 2 down, 1 moved
+  node n1 is put in standby: 2 resources down, 1 moved
     db: no node can run it
       g2 is down
       on g1, location db-where forbids it: #uname is g1, not g2
@@ -77,7 +77,7 @@ Resources go down if
         of resource cannot run on a remote node
       on n2, location vm2-where forbids it: #uname is n2, not n1
       on n3, location vm2-where forbids it: #uname is n3, not n1
-  resource vm2 fails on its current node: 2 down
+  resource vm2 fails on its current node: 2 resources down
     db: no node can run it
       g2 is down
       on g1, location db-where forbids it: #uname is g1, not g2
@@ -90,21 +90,21 @@ Resources go down if
       on n1, its fail count (INFINITY) has reached migration-threshold
       on n2, location vm2-where forbids it: #uname is n2, not n1
       on n3, location vm2-where forbids it: #uname is n3, not n1
-  resource web fails on its current node: 1 down
+  resource web fails on its current node: 1 resource down
     web: no node can run it
       on g1, its fail count (INFINITY) has reached migration-threshold
       on g2, location web-where forbids it: #uname is g2, not g1
       on n1, location web-where forbids it: #uname is n1, not g1
       on n2, location web-where forbids it: #uname is n2, not g1
       1 more node is not listed
-  resource db fails on its current node: 1 down
+  resource db fails on its current node: 1 resource down
     db: no node can run it
       on g2, its fail count (INFINITY) has reached migration-threshold
       on g1, location db-where forbids it: #uname is g1, not g2
       on n1, location db-where forbids it: #uname is n1, not g2
       on n2, location db-where forbids it: #uname is n2, not g2
       1 more node is not listed
-  nodes n2 and n3 fail: 4 down
+  nodes n2 and n3 fail: 4 resources down
     db, vm1, vm2, web: the remaining nodes have no quorum (1 of 3 votes)
 
 The cluster is degraded if

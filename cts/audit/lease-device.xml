@@ -46,13 +46,13 @@
 cannot tolerate a node failure: if n1 fails, then n2, n3 lose their leases and reset themselves
 
 Resources go down if
-  node n1 fails: 2 down
+  node n1 fails: 2 resources down
     db, web: n2, n3 lose their leases and reset themselves
-  node n2 fails: 2 down
+  node n2 fails: 2 resources down
     db, web: the remaining nodes have no quorum (2 of 4 votes)
-  node n3 fails: 2 down
+  node n3 fails: 2 resources down
     db, web: the remaining nodes have no quorum (2 of 4 votes)
-  the whole network fails for more than 3 s: 2 down
+  the whole network fails for more than 3 s: 2 resources down
     db, web: n2, n3 lose their leases and reset themselves
     the resources start again when the nodes have rebooted; to survive a longer
       outage at the price of a slower failover, raise self-fencing-outage
@@ -63,9 +63,9 @@ The cluster is degraded if
       if the node fails, its resources are not recovered
 
 All resources remain available if
-  node n1 is put in standby: 1 moved
-  node n2 is put in standby: 1 moved
-  node n3 is put in standby: 1 moved
+  node n1 is put in standby: 1 resource moved
+  node n2 is put in standby: 1 resource moved
+  node n3 is put in standby: 1 resource moved
 
 5 more scenarios without new findings; use -v to show them
 -->

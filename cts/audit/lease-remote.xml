@@ -43,20 +43,20 @@
 tolerates 1 node failure
 
 Resources go down if
-  nodes n1 and n2 fail: 1 down
+  nodes n1 and n2 fail: 1 resource down
     vip: the remaining nodes have no quorum (1 of 3 votes)
-  nodes n1 and n3 fail: 1 down
+  nodes n1 and n3 fail: 1 resource down
     vip: the remaining nodes have no quorum (1 of 3 votes)
-  nodes n2 and n3 fail: 1 down
+  nodes n2 and n3 fail: 1 resource down
     vip: the remaining nodes have no quorum (1 of 3 votes)
-  the whole network fails for more than 30 s: 1 down
+  the whole network fails for more than 30 s: 1 resource down
     vip: r1 loses its lease and resets itself
     the resources start again when the nodes have rebooted; to survive a longer
       outage at the price of a slower failover, raise self-fencing-outage
 
 All resources remain available if
-  node r1 fails: 1 moved
-  node r1 is put in standby: 1 moved
+  node r1 fails: 1 resource moved
+  node r1 is put in standby: 1 resource moved
   node n1 fails
   node n2 fails
   node n3 fails

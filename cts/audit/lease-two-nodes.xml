@@ -26,16 +26,16 @@
 cannot tolerate a node failure: n1 cannot be fenced: a lease needs a third voter; add a node, a witness (self-fencing-witness) or an SBD disk
 
 Resources go down if
-  node n1 fails: 1 down
+  node n1 fails: 1 resource down
     web: n1 cannot be fenced: a lease needs a third voter
       add a node, a witness (self-fencing-witness) or an SBD disk
-  node n2 fails: 1 down
+  node n2 fails: 1 resource down
     db: n2 cannot be fenced: a lease needs a third voter
       add a node, a witness (self-fencing-witness) or an SBD disk
 
 All resources remain available if
-  node n1 is put in standby: 1 moved
-  node n2 is put in standby: 1 moved
+  node n1 is put in standby: 1 resource moved
+  node n2 is put in standby: 1 resource moved
 
 2 more scenarios without new findings; use -v to show them
 -->

@@ -28,24 +28,24 @@
 tolerates 1 node failure if the nodes are armed, which is unknown
 
 Resources go down if
-  nodes n1 and n2 fail: 2 down
+  nodes n1 and n2 fail: 2 resources down
     db, web: the remaining nodes have no quorum (1 of 3 votes)
-  nodes n1 and n3 fail: 2 down
+  nodes n1 and n3 fail: 2 resources down
     db, web: n2 loses its lease and resets itself
-  nodes n2 and n3 fail: 2 down
+  nodes n2 and n3 fail: 2 resources down
     db, web: n1 loses its lease and resets itself
-  the whole network fails for more than self-fencing-outage: 2 down
+  the whole network fails for more than self-fencing-outage: 2 resources down
     db, web: n1, n2 lose their leases and reset themselves
     the resources start again when the nodes have rebooted; to survive a longer
       outage at the price of a slower failover, raise self-fencing-outage
 
 All resources remain available if
-  node n1 fails: 2 moved
+  node n1 fails: 2 resources moved
     db: would be moved only to rebalance the cluster; set resource-stickiness=1
       to keep it in place
-  node n1 is put in standby: 2 moved
-  node n2 fails: 1 moved
-  node n2 is put in standby: 1 moved
+  node n1 is put in standby: 2 resources moved
+  node n2 fails: 1 resource moved
+  node n2 is put in standby: 1 resource moved
   node n3 fails
   node n3 is put in standby
 

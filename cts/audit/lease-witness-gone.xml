@@ -39,18 +39,18 @@
 cannot tolerate a node failure: if n1 fails, then n2 loses its lease and resets itself
 
 Resources go down if
-  node n1 fails: 2 down
+  node n1 fails: 2 resources down
     db, web: n2 loses its lease and resets itself
-  node n2 fails: 2 down
+  node n2 fails: 2 resources down
     db, web: n1 loses its lease and resets itself
-  the whole network fails for more than 3 s: 2 down
+  the whole network fails for more than 3 s: 2 resources down
     db, web: n1, n2 lose their leases and reset themselves
     the resources start again when the nodes have rebooted; to survive a longer
       outage at the price of a slower failover, raise self-fencing-outage
 
 All resources remain available if
-  node n1 is put in standby: 1 moved
-  node n2 is put in standby: 1 moved
+  node n1 is put in standby: 1 resource moved
+  node n2 is put in standby: 1 resource moved
   witness 192.0.2.9 fails
 
 Limits of self-fencing

@@ -35,7 +35,7 @@
 tolerates 1 node failure
 
 Resources go down if
-  the whole network fails for more than 3 s: 2 down
+  the whole network fails for more than 3 s: 2 resources down
     db, web: n1, n2 lose their leases and reset themselves
     the resources start again when the nodes have rebooted; to survive a longer
       outage at the price of a slower failover, raise self-fencing-outage
@@ -46,10 +46,10 @@ The cluster is degraded if
       if the node fails, its resources are not recovered
 
 All resources remain available if
-  node n1 fails: 1 moved
-  node n2 fails: 1 moved
-  node n1 is put in standby: 1 moved
-  node n2 is put in standby: 1 moved
+  node n1 fails: 1 resource moved
+  node n2 fails: 1 resource moved
+  node n1 is put in standby: 1 resource moved
+  node n2 is put in standby: 1 resource moved
 
 2 more scenarios without new findings; use -v to show them
 -->

@@ -37,20 +37,20 @@
 cannot tolerate a node failure: web is not recovered if n2 fails
 
 Resources go down if
-  node n2 fails: 1 down
+  node n2 fails: 1 resource down
     web: no node can run it
       on n1, location ban-web-n1 forbids it
       on n3, location ban-web-n3 forbids it
-  resource web fails on its current node: 1 down
+  resource web fails on its current node: 1 resource down
     web: no node can run it
       on n1, location ban-web-n1 forbids it
       on n2, its fail count (INFINITY) has reached migration-threshold
       on n3, location ban-web-n3 forbids it
-  node n2 is put in standby: 1 down
+  node n2 is put in standby: 1 resource down
     web: no node can run it
       on n1, location ban-web-n1 forbids it
       on n3, location ban-web-n3 forbids it
-  nodes n1 and n3 fail: 2 down
+  nodes n1 and n3 fail: 2 resources down
     db, web: the remaining nodes have no quorum (1 of 3 votes)
 
 The cluster is degraded if
@@ -59,8 +59,8 @@ The cluster is degraded if
       if the node fails, its resources are not recovered
 
 All resources remain available if
-  node n1 fails: 1 moved
-  node n1 is put in standby: 1 moved
+  node n1 fails: 1 resource moved
+  node n1 is put in standby: 1 resource moved
   node n3 fails
   node n3 is put in standby
 

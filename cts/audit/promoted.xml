@@ -43,34 +43,34 @@
 tolerates 1 node failure
 
 Resources go down if
-  nodes n1 and n2 fail: 1 down
+  nodes n1 and n2 fail: 1 resource down
     db: no instance is promoted
 
 The cluster is degraded if
   fence device power fails
     n1, n2, n3, n4 and 1 more: no other fence device can fence this node
       if the node fails, its resources are not recovered
-  node n1 fails: 1 degraded
+  node n1 fails: 1 resource degraded
     db: 4 of 5 instances remain
-  node n2 fails: 1 degraded
+  node n2 fails: 1 resource degraded
     db: 4 of 5 instances remain
-  node n3 fails: 1 degraded
+  node n3 fails: 1 resource degraded
     db: 4 of 5 instances remain
-  node n4 fails: 1 degraded
+  node n4 fails: 1 resource degraded
     db: 4 of 5 instances remain
-  node n5 fails: 1 degraded
+  node n5 fails: 1 resource degraded
     db: 4 of 5 instances remain
-  resource db fails on its current node: 1 degraded
+  resource db fails on its current node: 1 resource degraded
     db: 4 of 5 instances remain
-  node n1 is put in standby: 1 degraded
+  node n1 is put in standby: 1 resource degraded
     db: 4 of 5 instances remain
-  node n2 is put in standby: 1 degraded
+  node n2 is put in standby: 1 resource degraded
     db: 4 of 5 instances remain
-  node n3 is put in standby: 1 degraded
+  node n3 is put in standby: 1 resource degraded
     db: 4 of 5 instances remain
-  node n4 is put in standby: 1 degraded
+  node n4 is put in standby: 1 resource degraded
     db: 4 of 5 instances remain
-  node n5 is put in standby: 1 degraded
+  node n5 is put in standby: 1 resource degraded
     db: 4 of 5 instances remain
 
 9 more scenarios without new findings; use -v to show them

@@ -37,13 +37,13 @@
 cannot tolerate a node failure: r1 cannot be fenced (no fence device is configured for the node)
 
 Resources go down if
-  node r1 fails: 1 down
+  node r1 fails: 1 resource down
     web: r1 cannot be fenced (no fence device is configured for the node)
-  nodes n1 and n2 fail: 1 down
+  nodes n1 and n2 fail: 1 resource down
     web: the remaining nodes have no quorum (1 of 3 votes)
-  nodes n1 and n3 fail: 1 down
+  nodes n1 and n3 fail: 1 resource down
     web: the remaining nodes have no quorum (1 of 3 votes)
-  nodes n2 and n3 fail: 1 down
+  nodes n2 and n3 fail: 1 resource down
     web: the remaining nodes have no quorum (1 of 3 votes)
 
 The cluster is degraded if
@@ -52,7 +52,7 @@ The cluster is degraded if
       if the node fails, its resources are not recovered
 
 All resources remain available if
-  node r1 is put in standby: 1 moved
+  node r1 is put in standby: 1 resource moved
   node n1 fails
   node n2 fails
   node n3 fails

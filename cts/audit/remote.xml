@@ -47,31 +47,31 @@
 cannot tolerate a node failure: db is not recovered if r2 fails
 
 Resources go down if
-  node r2 fails: 1 down
+  node r2 fails: 1 resource down
     db: no node can run it
       r2 is down
       on n1, location db-where forbids it: #uname is n1, not r2
       on n2, location db-where forbids it: #uname is n2, not r2
       on n3, location db-where forbids it: #uname is n3, not r2
       1 more node is not listed
-  resource db fails on its current node: 1 down
+  resource db fails on its current node: 1 resource down
     db: no node can run it
       on r2, its fail count (INFINITY) has reached migration-threshold
       on n1, location db-where forbids it: #uname is n1, not r2
       on n2, location db-where forbids it: #uname is n2, not r2
       on n3, location db-where forbids it: #uname is n3, not r2
       1 more node is not listed
-  node r2 is put in standby: 1 down
+  node r2 is put in standby: 1 resource down
     db: no node can run it
       on n1, location db-where forbids it: #uname is n1, not r2
       on n2, location db-where forbids it: #uname is n2, not r2
       on n3, location db-where forbids it: #uname is n3, not r2
       on r1, location db-where forbids it: #uname is r1, not r2
-  nodes n1 and n2 fail: 2 down
+  nodes n1 and n2 fail: 2 resources down
     db, web: the remaining nodes have no quorum (1 of 3 votes)
-  nodes n1 and n3 fail: 2 down
+  nodes n1 and n3 fail: 2 resources down
     db, web: the remaining nodes have no quorum (1 of 3 votes)
-  nodes n2 and n3 fail: 2 down
+  nodes n2 and n3 fail: 2 resources down
     db, web: the remaining nodes have no quorum (1 of 3 votes)
 
 The cluster is degraded if
@@ -80,8 +80,8 @@ The cluster is degraded if
       if the node fails, its resources are not recovered
 
 All resources remain available if
-  node r1 fails: 1 moved
-  node r1 is put in standby: 1 moved
+  node r1 fails: 1 resource moved
+  node r1 is put in standby: 1 resource moved
   node n1 fails
   node n2 fails
   node n3 fails

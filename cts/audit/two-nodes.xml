@@ -35,8 +35,8 @@ The cluster is degraded if
       if the node fails, its resources are not recovered
 
 All resources remain available if
-  node n2 fails: 1 moved
-  node n2 is put in standby: 1 moved
+  node n2 fails: 1 resource moved
+  node n2 is put in standby: 1 resource moved
   node n1 fails
   node n1 is put in standby
 

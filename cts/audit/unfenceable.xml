@@ -36,9 +36,9 @@
 cannot tolerate a node failure: n3 cannot be fenced (no fence device is configured for the node)
 
 Resources go down if
-  node n3 fails: 1 down
+  node n3 fails: 1 resource down
     web: n3 cannot be fenced (no fence device is configured for the node)
-  nodes n1 and n2 fail: 2 down
+  nodes n1 and n2 fail: 2 resources down
     db, web: the remaining nodes have no quorum (1 of 3 votes)
 
 The cluster is degraded if
@@ -47,9 +47,9 @@ The cluster is degraded if
       if the node fails, its resources are not recovered
 
 All resources remain available if
-  node n1 fails: 1 moved
-  node n1 is put in standby: 1 moved
-  node n3 is put in standby: 1 moved
+  node n1 fails: 1 resource moved
+  node n1 is put in standby: 1 resource moved
+  node n3 is put in standby: 1 resource moved
   node n2 fails
   node n2 is put in standby
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/steps.h"
 #include "explain/why.h"
 #include "show/diagnostic.h"
@@ -227,7 +228,15 @@ write_event(struct report *report, uint32_t index)
 {
     const struct mu_audit_outcome *outcome = report->run->outcomes[index];
     const json_t *row = report->run->rows[index];
-    const char *separator = " ";
+    const bool is_node_event =
+        outcome->event.kind != MU_AUDIT_DEVICE && outcome->event.kind != MU_AUDIT_ARBITER;
+    const struct {
+        uint32_t count;
+        const char *effect;
+    } totals[] = {{outcome->lost_count, "down"},
+                  {is_node_event ? outcome->degraded_count : 0, "degraded"},
+                  {outcome->moved_count, "moved"}};
+    bool is_first = true;
 
     mu_text_buffer_add(&report->text, "  ");
     mu_table_paint(report->tool->is_color,
@@ -236,22 +245,15 @@ write_event(struct report *report, uint32_t index)
                    : is_unknown(row)                     ? MU_TABLE_YELLOW
                                                          : MU_TABLE_GREEN,
                    mu_field_text(row, "event"), &report->text);
-    if (outcome->lost_count > 0) {
-        mu_text_buffer_add(&report->text, ":%s%u down", separator,
-                           outcome->lost_count);
-        separator = ", ";
-    }
-    if (outcome->degraded_count > 0 &&
-        outcome->event.kind != MU_AUDIT_DEVICE && outcome->event.kind != MU_AUDIT_ARBITER) {
-        mu_text_buffer_add(&report->text, "%s%s%u degraded",
-                           outcome->lost_count > 0 ? "" : ":", separator,
-                           outcome->degraded_count);
-        separator = ", ";
-    }
-    if (outcome->moved_count > 0) {
-        mu_text_buffer_add(&report->text, "%s%s%u moved",
-                           *separator == ' ' ? ":" : "", separator,
-                           outcome->moved_count);
+    for (size_t i = 0; i < MU_COUNT(totals); i++) {
+        if (totals[i].count > 0) {
+            mu_text_buffer_add(&report->text, "%s %u %s%s", is_first ? ":" : ",", totals[i].count,
+                               !is_first              ? ""
+                               : totals[i].count == 1 ? "resource "
+                                                      : "resources ",
+                               totals[i].effect);
+            is_first = false;
+        }
     }
     mu_text_buffer_add(&report->text, "\n");
     write_losses(report, json_object_get(row, "losses"));
