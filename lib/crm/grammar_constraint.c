@@ -114,7 +114,8 @@ reference_parse(struct mu_grammar *grammar, const struct mu_word *word,
                     : mu_grammar_match(colon + 1, actions);
         if (!value || colon == word->text) {
             return mu_grammar_fail(
-                grammar, word, "expected RESOURCE or RESOURCE:%s",
+                grammar, word, "invalid value \"%.80s\"; expected RESOURCE or RESOURCE:%s",
+                word->text,
                 qualifier == QUALIFIER_ROLE
                     ? "ROLE, where ROLE is Started, Stopped, Promoted or "
                       "Unpromoted"
