@@ -572,8 +572,8 @@ add_nodes(struct report *report)
                               : node->is_confirmed_off ? "offline: confirmed off by a user"
                                                        : "offline: fenced";
             problem.detail = node->was_fenced
-                                 ? "if the node is powered off, boot it; it rejoins when musterd "
-                                   "starts; otherwise check its network, authkey and corosync.conf"
+                                 ? "if the node is powered off, boot it; if it runs musterd but does "
+                                   "not rejoin, check its network, authkey and corosync.conf"
                                  : "the node rejoins when musterd starts; if it does not, check its "
                                    "authkey and corosync.conf";
             break;
