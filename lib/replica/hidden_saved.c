@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "model/discovery.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/hidden.h"
@@ -10,7 +11,7 @@
 #include "wire/list.h"
 
 /* The stored size of an entry without its strings. */
-enum { ENTRY_SIZE = 5 * sizeof(uint64_t) };
+enum { ENTRY_SIZE = 6 * sizeof(uint64_t) };
 
 /* A ban without discovery is the remedy for a probe that fails, so that probe is not repeated. */
 static bool
@@ -46,10 +47,14 @@ mu_hidden_saved_make(const struct mu_state *state, struct mu_arena *arena, size_
     }
     while (size < size_max && (row = mu_state_next_history(state, &cursor))) {
         if (is_saved(state, row)) {
-            size += ENTRY_SIZE + strlen(row->op.resource) + strlen(row->agent.class_name) +
-                    strlen(row->agent.provider) + strlen(row->agent.type);
+            const char *boot_id = mu_state_find_node(state, row->node_id)->boot_id;
+
+            size += ENTRY_SIZE + strlen(boot_id) + strlen(row->op.resource) +
+                    strlen(row->agent.class_name) + strlen(row->agent.provider) +
+                    strlen(row->agent.type);
             *mu_vec_add(arena, &instances) = (struct mu_hidden_saved_instance){
                 .node_id = row->node_id,
+                .boot_id = boot_id,
                 .resource = row->op.resource,
                 .agent = row->agent,
                 .may_be_promoted = mu_evidence_may_be_promoted(state, row)};
@@ -84,6 +89,7 @@ static void
 instance_visit(struct mu_archive *archive, struct mu_hidden_saved_instance *instance)
 {
     mu_archive_u32(archive, &instance->node_id);
+    mu_archive_text(archive, &instance->boot_id);
     mu_archive_text(archive, &instance->resource);
     mu_archive_text(archive, &instance->agent.class_name);
     mu_archive_text(archive, &instance->agent.provider);
@@ -98,6 +104,25 @@ mu_hidden_saved_visit(struct mu_archive *archive, struct mu_hidden_saved *saved)
     mu_archive_pairs(archive, &saved->containers, &saved->containers_count);
 }
 
+/* Users forbid a probe because it fails on a freshly booted node. If that boot cannot be ruled out,
+ * only an instance that the cluster was about to stop is worth the risk. */
+static bool
+needs_probe(const struct mu_state *state, const struct mu_state_node *node,
+            const struct mu_hidden_saved_instance *instance, uint32_t primitive)
+{
+    const struct mu_config_options *options = &state->config->options;
+
+    if (*node->boot_id && *instance->boot_id) {
+        return strcmp(node->boot_id, instance->boot_id) == 0;
+    }
+    /* Nothing would ever prove that an absent voter is down. */
+    if (mu_state_is_voter(node) && !(options->fencing_enabled && options->startup_fencing)) {
+        return false;
+    }
+    return mu_hidden_has_former_name(state, instance->resource) ||
+           mu_discovery_excludes_node(state->config, primitive, node->name, state->wall_ms);
+}
+
 static void
 instance_restore(struct mu_state *state, const struct mu_hidden_saved_instance *instance)
 {
@@ -106,7 +131,7 @@ instance_restore(struct mu_state *state, const struct mu_hidden_saved_instance *
     struct mu_state_history *row;
 
     if (!node || node->state == MU_NODE_STATE_DOWN || mu_remotes_was_down(node) ||
-        primitive == MU_CONFIG_NONE ||
+        primitive == MU_CONFIG_NONE || !needs_probe(state, node, instance, primitive) ||
         mu_evidence_find_last_op(state, node->id, instance->resource)) {
         return;
     }

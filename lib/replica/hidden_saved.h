@@ -13,6 +13,7 @@
 
 struct mu_hidden_saved_instance {
     uint32_t node_id;
+    const char *boot_id; /* The boot of that node in which the instance was active. */
     const char *resource;
     struct mu_agent_spec agent;
     bool may_be_promoted;
