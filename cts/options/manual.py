@@ -85,8 +85,9 @@ You can define other attributes and use them in rules.
 .Cm pcmk_ .
 It passes all others to the fence agent; to list those, run
 .Ic muster ra info stonith:TYPE .
-.Ar ACTION
-is reboot, off, on, list, monitor or status.
+In names such as
+.Va pcmk_ACTION_timeout ,
+replace ACTION with reboot, off, on, list, monitor or status.
 """),
 }
 
