@@ -101,11 +101,12 @@ member_act(struct mu_sim *sim, uint32_t member, char *const *words, unsigned cou
                                 .is_all = true,
                                 .resource = mu_arena_strdup(&sim->world.arena, words[2]),
                                 .node = mu_arena_strdup(&sim->world.arena, words[3])};
-    } else if (strcmp(words[0], "terminate") == 0 && count == 3) {
-        event.request = (struct mu_request){.type = MU_REQUEST_ATTRIBUTE,
-                                            .node = mu_arena_strdup(&sim->world.arena, words[2]),
-                                            .name = "terminate",
-                                            .value = "true"};
+    } else if (strcmp(words[0], "terminate") == 0 && (count == 3 || count == 4)) {
+        event.request = (struct mu_request){
+            .type = MU_REQUEST_ATTRIBUTE,
+            .node = mu_arena_strdup(&sim->world.arena, words[2]),
+            .name = "terminate",
+            .value = count == 4 ? mu_arena_strdup(&sim->world.arena, words[3]) : "true"};
     } else if (strcmp(words[0], "force") != 0) {
         return false;
     }

@@ -18,7 +18,7 @@
  *   fence-remote NODE NAME   a client of the member asks for the fencing of that node
  *   refresh-remote NODE SERVICE NAME
  *                            it asks for a refresh of the service on that node
- *   terminate NODE NAME      it does so with the attribute "terminate"
+ *   terminate NODE NAME [VALUE]  it does so with the attribute "terminate"
  *   force NODE               "muster cluster force-start"
  *   crowd NODE COUNT         asks for a configuration with so many connections and one service
  *   changed                  shows whether n1 has reported a change since the last "changed"

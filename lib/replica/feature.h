@@ -167,6 +167,8 @@ enum {
     MU_FEATURE_UNDISCOVERED = 10,
     /* An instance that no planned probe would find is probed by its record; see hidden.h. */
     MU_FEATURE_HIDDEN = 10,
+    /* A time in the attribute "terminate" also fences a node that has left. */
+    MU_FEATURE_TERMINATE_TIME = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

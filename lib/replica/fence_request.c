@@ -120,7 +120,8 @@ mu_fence_request_set_terminate(struct mu_state *state, struct mu_state_node *nod
     if (mu_state_level(state) < MU_FEATURE_FENCE_REQUEST) {
         return false;
     }
-    if (!mu_value_bool(value, false)) {
+    if (mu_state_level(state) >= MU_FEATURE_TERMINATE_TIME ? !mu_device_is_fencing_requested(value)
+                                                           : !mu_value_bool(value, false)) {
         (void)mu_state_set_attribute(state, node, MU_DEVICE_REQUESTED_ACTION, NULL);
         return false;
     }
