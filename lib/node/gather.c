@@ -43,12 +43,11 @@ mu_gather_next_epoch(const struct mu_core *core, uint64_t epoch,
 static bool
 is_cold_start_interrupted(const struct mu_state *state)
 {
-    if (mu_state_level(state) >= MU_FEATURE_RESERVATION) {
-        return state->is_unconfirmed &&
-               (!state->is_quorate || state->epoch != mu_state_epoch_known(state->epoch));
-    }
-    return mu_state_level(state) >= MU_FEATURE_MISSED_BOOT && !state->is_quorate &&
-           state->complete_epoch == 0;
+    const uint32_t level = mu_state_level(state);
+
+    return mu_apply_is_unconfirmed(state, level) &&
+           (!state->is_quorate || (level >= MU_FEATURE_RESERVATION &&
+                                   state->epoch != mu_state_epoch_known(state->epoch)));
 }
 
 static uint64_t

@@ -82,6 +82,9 @@ void mu_apply_message(struct mu_apply *apply, enum mu_msg_type type,
 /* Applies an announced view (apply_view.c). */
 void mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view);
 
+/* Returns whether 'state', as kept at 'level', has had no complete view since its cold start. */
+bool mu_apply_is_unconfirmed(const struct mu_state *state, uint32_t level);
+
 bool mu_apply_is_in_view(const struct mu_body_view *view, uint32_t node_id);
 /* Tells whether a view gives a node the new name 'name' from its nodelist. */
 bool mu_apply_may_rename(const struct mu_state *state, const char *name);

@@ -345,14 +345,12 @@ view_trace(struct mu_apply *apply, const struct mu_body_view *view)
 }
 
 /* Beside release 0.4, the flag is not kept, but 'complete_epoch' has the same meaning. */
-static void
-unconfirmed_update(struct mu_state *state, const struct mu_body_view *view, uint32_t level_before)
+bool
+mu_apply_is_unconfirmed(const struct mu_state *state, uint32_t level)
 {
-    if (level_before < MU_FEATURE_RESERVATION) {
-        state->is_unconfirmed =
-            level_before >= MU_FEATURE_MISSED_BOOT && state->complete_epoch == 0;
-    }
-    state->is_unconfirmed |= view->is_cold;
+    return level >= MU_FEATURE_RESERVATION
+               ? state->is_unconfirmed
+               : level >= MU_FEATURE_MISSED_BOOT && state->complete_epoch == 0;
 }
 
 void
@@ -421,7 +419,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
         mu_doubt_resume_confirmation(apply);
     }
     mu_fence_reassign(apply);
-    unconfirmed_update(state, view, level_before);
+    state->is_unconfirmed = view->is_cold || mu_apply_is_unconfirmed(state, level_before);
     mu_apply_completeness(apply);
     view_trace(apply, view);
     mu_apply_touch(apply);
