@@ -55,6 +55,13 @@ mu_discovery_is_disabled(const struct mu_config *config, uint32_t primitive, con
 }
 
 bool
+mu_discovery_has_limits(const struct mu_config *config)
+{
+    return MU_ANY(location, config->locations, config->locations_count,
+                  location->discovery != MU_DISCOVERY_ALWAYS);
+}
+
+bool
 mu_discovery_is_limited(const struct mu_config *config, uint32_t primitive)
 {
     return MU_ANY(location, config->locations, config->locations_count,

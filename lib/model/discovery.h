@@ -11,6 +11,9 @@
 
 struct mu_params_context;
 
+/* Returns whether any constraint limits the probes of any resource. */
+bool mu_discovery_has_limits(const struct mu_config *config);
+
 /* Returns whether any constraint limits the probes of the primitive. */
 bool mu_discovery_is_limited(const struct mu_config *config, uint32_t primitive);
 

@@ -13,13 +13,18 @@
 /* The stored size of an entry without its strings. */
 enum { ENTRY_SIZE = 6 * sizeof(uint64_t) };
 
-/* A ban without discovery is the remedy for a probe that fails, so that probe is not repeated. */
+/* 'has_limits' saves a search of all location constraints for each active instance. */
 static bool
-is_saved(const struct mu_state *state, const struct mu_state_history *row)
+is_saved(const struct mu_state *state, const struct mu_state_history *row, bool has_limits)
 {
-    return row->slot == MU_SLOT_LAST && mu_hidden_is_instance(state, row) &&
-           (strcmp(row->op.name, "monitor") != 0 || !mu_evidence_is_failure(row) ||
-            mu_hidden_has_former_name(state, row->op.resource));
+    if (row->slot != MU_SLOT_LAST || mu_evidence_get_activity(state, row) != MU_HOLD_YES) {
+        return false;
+    }
+    /* A ban without discovery is the remedy for a failing probe, so that probe is not repeated. */
+    return (mu_hidden_has_former_name(state, row->op.resource) ||
+            (has_limits &&
+             (strcmp(row->op.name, "monitor") != 0 || !mu_evidence_is_failure(row)))) &&
+           mu_hidden_is_instance(state, row);
 }
 
 struct mu_hidden_saved
@@ -29,6 +34,7 @@ mu_hidden_saved_make(const struct mu_state *state, struct mu_arena *arena, size_
     MU_VEC(struct mu_pair) containers = {0};
     struct mu_state_history_cursor cursor = {0};
     const struct mu_state_history *row;
+    const bool has_limits = state->config && mu_discovery_has_limits(state->config);
     size_t size = 0;
 
     if (mu_state_level(state) < MU_FEATURE_HIDDEN) {
@@ -46,7 +52,7 @@ mu_hidden_saved_make(const struct mu_state *state, struct mu_arena *arena, size_
         }
     }
     while (size < size_max && (row = mu_state_next_history(state, &cursor))) {
-        if (is_saved(state, row)) {
+        if (is_saved(state, row, has_limits)) {
             const char *boot_id = mu_state_find_node(state, row->node_id)->boot_id;
 
             size += ENTRY_SIZE + strlen(boot_id) + strlen(row->op.resource) +

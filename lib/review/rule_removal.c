@@ -338,8 +338,7 @@ mu_rule_check_undiscoverable(struct mu_review *review)
 {
     const struct mu_plan *plan = mu_outcome_get_plan(review->outcome);
     const struct mu_snapshot *after = review->outcome->after;
-    const bool is_limited = MU_ANY(one, after->config->locations, after->config->locations_count,
-                                   one->discovery != MU_DISCOVERY_ALWAYS);
+    const bool is_limited = mu_discovery_has_limits(after->config);
     unsigned count = 0;
 
     for (uint32_t i = 0; is_limited && i < plan->before_count && count < NAMES_COUNT_MAX; i++) {
@@ -350,7 +349,7 @@ mu_rule_check_undiscoverable(struct mu_review *review)
             const char *id = after->config->resources[place->primitive].id;
             const char *message = mu_text_make(
                 review->arena,
-                "resource \"%s\" is active on node \"%s\" and would no longer be probed there, so it can run twice if the cluster restarts during this change",
+                "resource \"%s\" is active on node \"%s\" and would no longer be probed there, so it can run twice if the whole cluster restarts before it has left that node",
                 id, after->status->nodes[place->node].name);
 
             mu_rule_report(review, id, message)->remedies.advice =
