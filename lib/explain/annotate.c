@@ -138,7 +138,7 @@ link_text(struct mu_sched *sched, const struct mu_sched_action *action,
                             at->is_blocked_together ? "colocation" : "order", at->blocked_by);
     }
     group = group_of(action->resource, next->resource);
-    if (group && next->resource != group) {
+    if (group && next->resource != group && next->resource != action->resource) {
         return mu_text_make(sched->arena, "waiting for %s, which cannot %s (group %s)",
                             next->resource->id, cannot_word(next->verb), group->id);
     }
