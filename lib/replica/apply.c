@@ -133,9 +133,9 @@ promised_apply(struct mu_apply *apply, const struct mu_body_promised *body)
     mu_apply_completeness(apply);
     if (state->is_complete && !was_complete) {
         mu_apply_trace(apply, MU_TRACE_INFO, MU_TOPIC_VIEW, NULL,
-                       "the nodes have stored the new membership (number %llu); "
+                       "membership change %llu is committed (epoch %llu); "
                        "configuration changes are accepted",
-                       (unsigned long long)state->epoch);
+                       (unsigned long long)state->view, (unsigned long long)state->epoch);
     }
 }
 

@@ -255,7 +255,7 @@ wrong_role_act(struct mu_sched *sched, struct mu_sched_resource *resource,
         }
     }
     mu_explain_set_cause(sched, cancel,
-                     "the monitor is for a role that the resource is leaving");
+                     "the role changes, and the monitor for the old role must stop");
     if (after != MU_VERB_NONE) {
         mu_order_before(sched, cancel, resource, after, MU_ORDER_UNRUNNABLE_BLOCKS);
     }

@@ -299,8 +299,8 @@ add_cluster(struct report *report)
         add(report,
             &(struct mu_diagnostic){
                 .object = "corosync",
-                .message = "Corosync is not delivering messages, so this node might be isolated "
-                           "and starts no operations",
+                .message = "Corosync is not delivering messages, so this node starts no operations; "
+                           "another node might have failed, or this node might be isolated",
                 .detail = "this is normal for a few seconds after a node has failed; if it persists, "
                           "check Corosync with: systemctl status corosync; for "
                           "the current state, run \"muster status\" on another "
@@ -660,8 +660,8 @@ fencing_next(const struct report *report, const struct mu_state_fence *fence, bo
                             mu_show_node(report->sight->state, fence->target_id));
     }
     return mu_text_make(report->arena,
-                        "%s; to correct the device, run: muster resource param %s set NAME "
-                        "VALUE; see muster-recovery(7)",
+                        "%s (see muster-recovery(7)); to correct the device, run: muster resource "
+                        "param %s set NAME VALUE",
                         attempt, fence->device);
 }
 
@@ -880,7 +880,9 @@ add_unplaced(struct report *report)
                     : one->is_blocked       ? "blocked:"
                     : one->is_unseen        ? "unknown:"
                     : one->nodes_count == 0 ? "stopped:"
-                                            : "not in its target state:",
+                    : one->after && one->after->role != one->role
+                        ? "role change pending:"
+                        : "not in its target state:",
                     one->reason ? one->reason
                                 : "the cluster takes no further action on the resource"),
                 .detail = remedy_of(report, one),

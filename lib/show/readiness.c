@@ -150,8 +150,8 @@ site_loss_assess(const struct mu_readiness_input *input, struct mu_arena *arena)
     const int64_t armed = mu_field_number(summary, "armed");
 
     if (!mu_rooms_can_split_evenly(input->voters_count)) {
-        return (struct result){STATE_OFF,
-                               "two server rooms are checked only with 4, 6, 8, ... nodes"};
+        return (struct result){STATE_OFF, "not applicable: the check for the loss of a server room "
+                                          "requires 4, 6, 8, ... nodes"};
     }
     if (input->rooms_missing) {
         return (struct result){STATE_OFF, mu_text_make(arena,
