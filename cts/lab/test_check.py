@@ -224,7 +224,7 @@ class FailingFencing(CheckTest):
 
         self.lab.fence_mode("fail")
         self.tool("resource", "stop", "app")
-        self.lab.wait(lambda: "fencing has failed" in self.tool("status").stdout, "a retry")
+        self.lab.wait(lambda: "of node2 failed" in self.tool("status").stdout, "a retry")
         for node in self.lab.nodes:
             self.assertIn("power (checked from node1)",
                           self.tool("fence", "check", "node2", node=node).stdout)

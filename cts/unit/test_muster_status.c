@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/status/muster_status.h"
 
@@ -32,6 +33,12 @@ static const struct {
      1},
     {"outage", "outage", {.width = 80}, 2},
     {"empty", "empty", {.width = 80}, 0},
+    {"fault-fenced", "fault-fenced", {.width = 100}, 1},
+    {"fault-fencing-fails", "fault-fencing-fails", {.width = 100}, 2},
+    {"fault-quorum", "fault-quorum", {.width = 100}, 2},
+    {"fault-start", "fault-start", {.width = 100}, 2},
+    {"fault-stop", "fault-stop", {.width = 100}, 2},
+    {"fault-stop", "fault-stop-full", {.width = 100, .is_full = true}, 2},
 };
 
 static void
@@ -311,6 +318,88 @@ START_TEST(a_node_that_waits_does_not_deny_quorum)
 }
 END_TEST
 
+static const char *
+text_of(const json_t *status)
+{
+    struct mu_muster_status_view view = {.width = 300};
+    struct mu_text_buffer text;
+
+    mu_text_buffer_init(&text, &arena);
+    mu_muster_status_render(status, &view, &text);
+    return text.data;
+}
+
+/* Replaces fields in the entry of 'list' whose 'key' is 'name'. */
+static void
+update_entry(json_t *status, const char *list, const char *key, const char *name, json_t *fields)
+{
+    json_t *array = json_object_get(status, list);
+    size_t i = 0;
+
+    while (!mu_field_text_equals(json_array_get(array, i), key, name)) {
+        ck_assert_uint_lt(++i, json_array_size(array));
+    }
+    ck_assert_int_eq(json_object_update_new(json_array_get(array, i), fields), 0);
+}
+
+static void
+add_resource_problem(json_t *status, const char *what, const char *node, const char *text)
+{
+    json_array_append_new(json_object_get(status, "problems"),
+                          json_pack("{s:s, s:s, s:s, s:s?, s:s}", "code", "resource", "severity",
+                                    "error", "what", what, "node", node, "text", text));
+}
+
+START_TEST(another_problem_of_an_affected_resource_is_no_consequence)
+{
+    json_t *status = load(_i == 0 ? "fault-stop" : "fault-quorum");
+
+    add_resource_problem(status, "fs", NULL, "active without its ticket");
+    add_resource_problem(status, "db", "node2", "monitor failed");
+    ck_assert_ptr_nonnull(strstr(heading_of(status), "3 problems"));
+    ck_assert_ptr_nonnull(strstr(text_of(status), "fs   active without its ticket"));
+    ck_assert_ptr_nonnull(strstr(text_of(status), "db on node2   monitor failed"));
+    json_decref(status);
+}
+END_TEST
+
+START_TEST(a_promotion_that_waits_for_fencing_is_a_consequence)
+{
+    json_t *status = load("fault-fencing-fails");
+
+    update_entry(status, "resources", "id", "db:0",
+                 json_pack("{s:s, s:s, s:s, s:s}", "state", "unpromoted", "role", "Unpromoted",
+                           "target_role", "Promoted", "reason", "scheduled to become Promoted"));
+    add_resource_problem(status, "db:0", NULL, "role change pending: scheduled to become Promoted");
+    ck_assert_ptr_nonnull(strstr(heading_of(status), "1 problem"));
+    json_decref(status);
+}
+END_TEST
+
+START_TEST(lost_quorum_does_not_hide_a_node_that_is_known_to_run)
+{
+    json_t *status = load("fault-quorum");
+
+    update_entry(status, "problems", "what", "node2",
+                 json_pack("{s:n, s:s}", "remedy", "clear", "power it off first"));
+    ck_assert_ptr_nonnull(strstr(heading_of(status), "2 problems"));
+    ck_assert_ptr_nonnull(strstr(text_of(status), "power it off first"));
+    ck_assert_ptr_nonnull(strstr(text_of(status), "node3: unclean"));
+    json_decref(status);
+}
+END_TEST
+
+START_TEST(an_offline_node_explains_only_one_stopped_instance)
+{
+    json_t *status = load("fault-fenced");
+
+    update_entry(status, "resources", "id", "db:0",
+                 json_pack("{s:s, s:[], s:s}", "state", "stopped", "nodes", "reason", "banned"));
+    ck_assert_ptr_nonnull(strstr(text_of(status), "banned"));
+    json_decref(status);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -333,6 +422,10 @@ main(void)
     tcase_add_test(tcase, a_node_that_waits_for_the_start_is_up);
     tcase_add_test(tcase, an_earlier_fencing_does_not_explain_an_offline_node);
     tcase_add_test(tcase, a_command_is_not_wrapped);
+    tcase_add_loop_test(tcase, another_problem_of_an_affected_resource_is_no_consequence, 0, 2);
+    tcase_add_test(tcase, a_promotion_that_waits_for_fencing_is_a_consequence);
+    tcase_add_test(tcase, lost_quorum_does_not_hide_a_node_that_is_known_to_run);
+    tcase_add_test(tcase, an_offline_node_explains_only_one_stopped_instance);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

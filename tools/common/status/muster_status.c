@@ -12,6 +12,7 @@
 #include "tools/common/status/load_text.h"
 #include "tools/common/status/override_text.h"
 #include "tools/common/status/self_fencing_text.h"
+#include "tools/common/status/status_cause.h"
 #include "tools/common/status/status_fold.h"
 
 enum {
@@ -38,7 +39,7 @@ struct item {
 };
 
 struct page {
-    const json_t *whole;  /* As the daemon has sent it. */
+    const json_t *whole;  /* With all entries; see status_cause.h. */
     const json_t *status; /* The same, or shortened; see status_fold.h. */
     size_t *next_same;    /* By problem: the next that is told with it, or 0. */
     bool *is_repeated;    /* By problem: it is told with an earlier one, or in the heading. */
@@ -375,6 +376,14 @@ write_problem(const struct page *page, const json_t *problems, size_t index)
         mu_text_buffer_append(text, "   ", 3);
         write_steps(page, sentence, 4 + mu_table_length(subject) + 3, 6);
     }
+    mu_field_foreach(detail, problem, "details") {
+        mu_text_buffer_append(text, "      ", 6);
+        write_steps(page, json_is_string(detail) ? json_string_value(detail) : "", 6, 6);
+    }
+    if (mu_field_text(problem, "affected")) {
+        mu_text_buffer_append(text, "      ", 6);
+        write_steps(page, mu_field_text(problem, "affected"), 6, 6);
+    }
     if (mu_field_text(problem, "next")) {
         mu_text_buffer_append(text, "      next: ", 12);
         write_steps(page, mu_field_text(problem, "next"), 12, 12);
@@ -410,7 +419,8 @@ node_note(const struct page *page, const json_t *node)
 {
     const char *name = mu_field_text(node, "name");
     const char *reason = mu_field_text(node, "reason");
-    const json_t *fencing = json_object_get(page->status, "fencing");
+    const json_t *fencing =
+        mu_field_is_true(node, "explained") ? NULL : json_object_get(page->status, "fencing");
     const char *load = mu_load_text_overload(node, page->text->arena);
     struct mu_text_buffer note;
 
@@ -646,12 +656,38 @@ pending_word(const char *task)
     return task;
 }
 
-static const char *
-note_of(const struct page *page, const json_t *resource)
+/* Returns whether a problem is about 'resource' itself. */
+static bool
+has_problem(const struct page *page, const json_t *resource)
 {
+    const char *id = mu_field_text_or(resource, "example", mu_field_text(resource, "id"));
+
+    return mu_index_find(&page->told, id) != MU_INDEX_NONE;
+}
+
+/* Returns whether the problems give the reason of 'item', or of the child that it has it from. */
+static bool
+is_reason_above(const struct page *page, const struct item *item)
+{
+    const char *reason = mu_field_text(item->json, "reason");
+
+    for (size_t i = 0; i < item->children.count && !page->view->is_full; i++) {
+        const json_t *child = page->items.items[item->children.items[i]].json;
+
+        if (mu_field_text_equals(child, "reason", reason) &&
+            (has_problem(page, child) || mu_field_is_true(child, "explained"))) {
+            return true;
+        }
+    }
+    return has_problem(page, item->json);
+}
+
+static const char *
+note_of(const struct page *page, const struct item *item)
+{
+    const json_t *resource = item->json;
     const char *reason = mu_field_text(resource, "reason");
     const char *example = mu_field_text(resource, "example");
-    const char *id = example ? example : mu_field_text(resource, "id");
     const json_t *managed = json_object_get(resource, "managed");
     struct mu_text_buffer note;
 
@@ -668,7 +704,7 @@ note_of(const struct page *page, const json_t *resource)
     if (json_is_false(managed)) {
         mu_text_buffer_add(&note, "%sunmanaged", note.length ? ", " : "");
     }
-    if (reason && mu_index_find(&page->told, id) != MU_INDEX_NONE) {
+    if (reason && is_reason_above(page, item)) {
         mu_text_buffer_add(&note, "%ssee above", note.length ? ", " : "");
     } else if (reason && example) {
         mu_text_buffer_add(&note, "; %s, for example: %s", example, reason);
@@ -756,7 +792,7 @@ fill_state(const struct page *page, struct mu_table_row *row,
                                        : nodes_text(page, tally);
     row->cells[COLUMN_SINCE].text = age_of(page, tally->since_ms);
     if (item->children.count == 0 || tally->active < tally->count) {
-        row->cells[COLUMN_NOTE].text = note_of(page, item->json);
+        row->cells[COLUMN_NOTE].text = note_of(page, item);
     }
 }
 
@@ -769,6 +805,34 @@ shows_replicas(const struct item *item)
     return mu_field_text_equals(item->json, "kind", "bundle") && item->children.count <= REPLICAS_SHOWN_MAX;
 }
 
+/* Returns whether the row of 'resource' shows just that it is stopped or unknown, and a reason. */
+static bool
+is_out_of_service(const json_t *resource)
+{
+    return (mu_field_text_equals(resource, "state", "stopped") ||
+            mu_field_text_equals(resource, "state", "unknown")) &&
+           mu_field_is_true(resource, "managed") && !mu_field_is_true(resource, "blocked") &&
+           !mu_field_text(resource, "pending");
+}
+
+/* Returns whether a row for 'child' would only repeat a problem, or the row of its parent. */
+static bool
+is_redundant(const struct page *page, const struct item *parent, const struct item *child)
+{
+    const json_t *json = child->json;
+    const char *reason = mu_field_text(json, "reason");
+
+    if (has_problem(page, json) || mu_field_text(json, "example")) {
+        return false;
+    }
+    if (mu_field_is_true(json, "explained")) {
+        return true;
+    }
+    return is_out_of_service(parent->json) && is_out_of_service(json) &&
+           child->children.count == 0 && !mu_field_text_equals(parent->json, "kind", "replica") &&
+           (!reason || mu_field_text_equals(parent->json, "reason", reason));
+}
+
 static void
 add_children(const struct page *page, struct mu_table *table,
              const struct item *item, unsigned indent)
@@ -778,7 +842,8 @@ add_children(const struct page *page, struct mu_table *table,
         struct tally tally = {0};
 
         count_below(page, child, &tally);
-        if (page->view->is_full || tally.healthy < tally.count || shows_replicas(item)) {
+        if (page->view->is_full || shows_replicas(item) ||
+            (tally.healthy < tally.count && !is_redundant(page, item, child))) {
             add_item(page, table, child, indent);
         }
     }
@@ -811,9 +876,9 @@ add_item(const struct page *page, struct mu_table *table,
             tally.active, tally.count);
     }
     fill_state(page, row, item, &tally);
-    /* The reason is that of one instance, which gets a row below. */
+    /* The reason is that of one instance, which gets a row below unless a problem explains it. */
     if (mu_text_equal_or_null(kind, "clone") && tally.healthy > 0 && tally.healthy < tally.count &&
-        !mu_field_text(item->json, "example")) {
+        tally.active > 0 && !mu_field_text(item->json, "example") && !is_reason_above(page, item)) {
         row->cells[COLUMN_NOTE].text = NULL;
     }
     /* The parts of a replica that is stopped altogether have the same reason. */
@@ -981,9 +1046,11 @@ mu_muster_status_render(const json_t *status,
                         const struct mu_muster_status_view *view,
                         struct mu_text_buffer *text)
 {
-    json_auto_t *folded = view->is_full ? NULL : mu_status_fold(status, text->arena);
+    json_auto_t *grouped = view->is_full ? NULL : mu_status_cause_group(status, text->arena);
+    const json_t *whole = grouped ? grouped : status;
+    json_auto_t *folded = view->is_full ? NULL : mu_status_fold(whole, text->arena);
     struct page page = {
-        .whole = status, .status = folded ? folded : status, .view = view, .text = text};
+        .whole = whole, .status = folded ? folded : whole, .view = view, .text = text};
 
     read_problems(&page);
     page.now_ms = mu_field_time_or(status, "now", 0);

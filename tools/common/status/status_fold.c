@@ -277,10 +277,11 @@ append_primitive_key(const struct fold *fold, const json_t *leaf, struct mu_text
         mu_text_buffer_add(key, "connection %s", mu_field_text_or(leaf, "target_role", ""));
         return;
     }
-    mu_text_buffer_add(key, "%s %s %d%d%d%d %s ", mu_field_text_or(leaf, "state", ""),
+    mu_text_buffer_add(key, "%s %s %d%d%d%d%d %s ", mu_field_text_or(leaf, "state", ""),
                        mu_field_text_or(leaf, "pending", ""), is_connection,
                        mu_field_is_true(leaf, "implied"), mu_field_is_true(leaf, "blocked"),
-                       mu_field_is_true(leaf, "managed"), is_on_member ? first_node(leaf) : "");
+                       mu_field_is_true(leaf, "managed"), mu_field_is_true(leaf, "explained"),
+                       is_on_member ? first_node(leaf) : "");
     append_without_names(fold, mu_field_text_or(leaf, "reason", ""), key);
 }
 
@@ -449,6 +450,10 @@ fold_problems(const struct fold *fold, const json_t *problems)
         mu_text_buffer_init(&key, fold->arena);
         mu_text_buffer_add(&key, "%s %d", mu_field_text_or(one, "severity", ""),
                            !mu_field_text(one, "node"));
+        /* A summary would hide the consequences of all but its first problem. */
+        if (json_object_get(one, "details") || json_object_get(one, "affected")) {
+            mu_text_buffer_add(&key, " %zu ", i);
+        }
         append_without_names(fold, mu_field_text_or(one, "what", ""), &key);
         append_without_names(fold, mu_field_text_or(one, "text", ""), &key);
         append_without_names(fold, mu_field_text_or(one, "next", ""), &key);
