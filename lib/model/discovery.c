@@ -169,8 +169,10 @@ is_for_start(enum mu_role role)
     return role != MU_ROLE_PROMOTED && role != MU_ROLE_STOPPED;
 }
 
+/* With 'is_ban', only a score of -INFINITY counts. */
 static bool
-selects_node(const struct mu_config_location *location, const struct mu_params_context *at)
+selects_node(const struct mu_config_location *location, const struct mu_params_context *at,
+             bool is_ban)
 {
     const struct mu_config_match *match =
         MU_FIND(one, location->matches, location->matches_count,
@@ -185,15 +187,17 @@ selects_node(const struct mu_config_location *location, const struct mu_params_c
                                         .matches_count = match ? MU_COUNT(match->submatches) : 0};
 
     if (location->node) {
-        return is_for_start(location->role) && mu_text_casecmp(location->node, at->node->name) == 0;
+        return is_for_start(location->role) && (!is_ban || location->score <= -MU_SCORE_INFINITY) &&
+               mu_text_casecmp(location->node, at->node->name) == 0;
     }
     return MU_ANY(rule, location->rules, location->rules_count,
                   is_for_start(rule->role != MU_ROLE_UNKNOWN ? rule->role : location->role) &&
+                      (!is_ban || (!rule->score_attribute && rule->score <= -MU_SCORE_INFINITY)) &&
                       mu_rule_is_true(rule->rule, &input, NULL));
 }
 
-bool
-mu_discovery_forbids_probe(const struct mu_params_context *at)
+static bool
+forbids_probe(const struct mu_params_context *at, bool is_ban)
 {
     const struct mu_config *config = at->config;
     const struct mu_config_resource *resource = &config->resources[at->resource];
@@ -212,10 +216,22 @@ mu_discovery_forbids_probe(const struct mu_params_context *at)
         if (one->discovery == MU_DISCOVERY_ALWAYS || !is_about(config, one, at->resource)) {
             continue;
         }
-        if (is_exclusive && selects_node(one, at)) {
+        if (is_exclusive && selects_node(one, at, false)) {
             return false;
         }
-        is_forbidden |= is_exclusive || selects_node(one, at);
+        is_forbidden |= is_exclusive || selects_node(one, at, is_ban);
     }
     return is_forbidden;
+}
+
+bool
+mu_discovery_forbids_probe(const struct mu_params_context *at)
+{
+    return forbids_probe(at, false);
+}
+
+bool
+mu_discovery_forbids_start(const struct mu_params_context *at)
+{
+    return forbids_probe(at, true);
 }

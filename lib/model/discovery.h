@@ -35,4 +35,7 @@ bool mu_discovery_excludes_node(const struct mu_config *config, uint32_t primiti
  * present attributes and with any score. It is false for fence devices and connections. */
 bool mu_discovery_forbids_probe(const struct mu_params_context *at);
 
+/* Likewise, but only if those constraints also keep the resource off that node. */
+bool mu_discovery_forbids_start(const struct mu_params_context *at);
+
 #endif /* MU_MODEL_DISCOVERY_H */

@@ -591,7 +591,7 @@ mu_storage_restore_down(struct mu_core *core, struct mu_apply *apply,
         }
     }
     if (kept) {
-        mu_hidden_saved_restore_instances(&core->state, &kept->hidden);
+        mu_hidden_saved_restore_instances(&core->state, &kept->hidden, &core->scratch);
     }
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "model/discovery.h"
+#include "model/params.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/hidden.h"
@@ -114,7 +115,8 @@ mu_hidden_saved_visit(struct mu_archive *archive, struct mu_hidden_saved *saved)
  * only an instance that the cluster was about to stop is worth the risk. */
 static bool
 needs_probe(const struct mu_state *state, const struct mu_state_node *node,
-            const struct mu_hidden_saved_instance *instance, uint32_t primitive)
+            const struct mu_hidden_saved_instance *instance, uint32_t primitive,
+            struct mu_arena *scratch)
 {
     const struct mu_config_options *options = &state->config->options;
 
@@ -126,18 +128,23 @@ needs_probe(const struct mu_state *state, const struct mu_state_node *node,
         return false;
     }
     return mu_hidden_has_former_name(state, instance->resource) ||
-           mu_discovery_excludes_node(state->config, primitive, node->name, state->wall_ms);
+           mu_discovery_forbids_start(
+               &(struct mu_params_context){.config = state->config,
+                                           .resource = primitive,
+                                           .node = mu_state_node_status(state, node->id, scratch),
+                                           .now_ms = state->wall_ms});
 }
 
 static void
-instance_restore(struct mu_state *state, const struct mu_hidden_saved_instance *instance)
+instance_restore(struct mu_state *state, const struct mu_hidden_saved_instance *instance,
+                 struct mu_arena *scratch)
 {
     const struct mu_state_node *node = mu_state_find_node(state, instance->node_id);
     const uint32_t primitive = mu_state_find_primitive(state->config, instance->resource);
     struct mu_state_history *row;
 
     if (!node || node->state == MU_NODE_STATE_DOWN || mu_remotes_was_down(node) ||
-        primitive == MU_CONFIG_NONE || !needs_probe(state, node, instance, primitive) ||
+        primitive == MU_CONFIG_NONE || !needs_probe(state, node, instance, primitive, scratch) ||
         mu_evidence_find_last_op(state, node->id, instance->resource)) {
         return;
     }
@@ -161,11 +168,12 @@ instance_restore(struct mu_state *state, const struct mu_hidden_saved_instance *
 }
 
 void
-mu_hidden_saved_restore_instances(struct mu_state *state, const struct mu_hidden_saved *saved)
+mu_hidden_saved_restore_instances(struct mu_state *state, const struct mu_hidden_saved *saved,
+                                  struct mu_arena *scratch)
 {
     for (uint32_t i = 0; mu_state_level(state) >= MU_FEATURE_HIDDEN && i < saved->instances_count;
          i++) {
-        instance_restore(state, &saved->instances[i]);
+        instance_restore(state, &saved->instances[i], scratch);
     }
 }
 

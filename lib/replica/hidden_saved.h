@@ -45,7 +45,8 @@ bool mu_hidden_saved_is_empty(const struct mu_hidden_saved *saved);
 void mu_hidden_saved_visit(struct mu_archive *archive, struct mu_hidden_saved *saved);
 
 /* Both apply 'saved' to the state after the first view of a cold start. */
-void mu_hidden_saved_restore_instances(struct mu_state *state, const struct mu_hidden_saved *saved);
+void mu_hidden_saved_restore_instances(struct mu_state *state, const struct mu_hidden_saved *saved,
+                                       struct mu_arena *scratch);
 void mu_hidden_saved_restore_containers(struct mu_state *state,
                                         const struct mu_hidden_saved *saved);
 
