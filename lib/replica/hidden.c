@@ -49,6 +49,19 @@ is_busy(const struct mu_state *state, const struct mu_state_node *node, const ch
     return false;
 }
 
+/* Only a plan supplies the default of clone-max. Without it, agents do not recognize a clone, or
+ * choose a primary from too few nodes. */
+static void
+clone_max_add(struct mu_state *state, uint32_t primitive, struct mu_pending_op *probe)
+{
+    if (mu_lookup_clone(state->config, primitive) != MU_CONFIG_NONE &&
+        mu_lookup_clone_max(state->config, primitive, state->wall_ms) < 0) {
+        probe->meta = mu_arena_new(state->arena, struct mu_pair, 1);
+        probe->meta[probe->meta_count++] =
+            (struct mu_pair){"clone_max", mu_text_make(state->arena, "%u", state->nodes_count)};
+    }
+}
+
 bool
 mu_hidden_launch_probe(struct mu_apply *apply, const struct mu_state_node *node,
                        const char *resource)
@@ -57,6 +70,7 @@ mu_hidden_launch_probe(struct mu_apply *apply, const struct mu_state_node *node,
     const struct mu_state_history *last = mu_evidence_find_last_op(state, node->id, resource);
     struct mu_params_context context = {.config = state->config, .now_ms = state->wall_ms};
     struct mu_params params;
+    struct mu_pending_op probe;
 
     /* A probe with other parameters than those of the start could miss the instance. */
     if (!last || (node->state != MU_NODE_STATE_ACTIVE && node->state != MU_NODE_STATE_LEAVING) ||
@@ -68,16 +82,17 @@ mu_hidden_launch_probe(struct mu_apply *apply, const struct mu_state_node *node,
     context.node = mu_state_node_status(state, node->id, apply->scratch);
     mu_params_resolve(apply->scratch, &context, "monitor", 0, &params);
     mu_apply_touch(apply);
-    mu_runner_launch_unplanned(
-        apply, &(struct mu_pending_op){.node_id = node->id,
-                                       .op = {.resource = last->op.resource, .name = "monitor"},
-                                       .instance = last->op.resource,
-                                       .task = MU_TASK_MONITOR,
-                                       .timeout_ms = params.timeout_ms,
-                                       .expected_rc = MU_RC_NOT_RUNNING,
-                                       .agent = last->agent,
-                                       .migrate_source = "",
-                                       .migrate_target = ""});
+    probe = (struct mu_pending_op){.node_id = node->id,
+                                   .op = {.resource = last->op.resource, .name = "monitor"},
+                                   .instance = last->op.resource,
+                                   .task = MU_TASK_MONITOR,
+                                   .timeout_ms = params.timeout_ms,
+                                   .expected_rc = MU_RC_NOT_RUNNING,
+                                   .agent = last->agent,
+                                   .migrate_source = "",
+                                   .migrate_target = ""};
+    clone_max_add(state, context.resource, &probe);
+    mu_runner_launch_unplanned(apply, &probe);
     return true;
 }
 
