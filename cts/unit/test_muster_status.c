@@ -11,6 +11,7 @@
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/status/muster_status.h"
+#include "tools/common/status/new_failures.h"
 
 static struct mu_arena arena;
 
@@ -275,6 +276,24 @@ START_TEST(a_node_that_waits_for_the_start_is_up)
 }
 END_TEST
 
+START_TEST(a_wait_reports_a_new_failure_once_with_its_consequence)
+{
+    json_auto_t *status = json_pack(
+        "{s:[{s:s, s:s}], s:[{s:s}], s:[{s:s, s:s, s:s, s:s, s:s}]}", "fencing", "target", "n2",
+        "action", _i ? "reboot" : "on", "resources", "id", "app", "problems", "what", "app", "node", "n2",
+        "text", "stop failed", "next", "waiting for the fencing of n2", "since",
+        "1970-01-01T00:00:05.000Z");
+    int64_t since_ms = 5000;
+    const char *text = mu_new_failures_describe(&arena, status, MU_NEW_FAILURES_FENCING, &since_ms);
+
+    ck_assert_int_eq(text != NULL, _i);
+    text = text ? text : mu_new_failures_describe(&arena, status, MU_NEW_FAILURES_ALL, &since_ms);
+    ck_assert_str_eq(text,
+                     "resource \"app\" on node \"n2\": stop failed; waiting for the fencing of n2");
+    ck_assert_ptr_null(mu_new_failures_describe(&arena, status, MU_NEW_FAILURES_ALL, &since_ms));
+}
+END_TEST
+
 START_TEST(a_command_is_not_wrapped)
 {
     struct mu_muster_status_view view = {.width = 60};
@@ -421,6 +440,7 @@ main(void)
     tcase_add_test(tcase, a_node_that_waits_does_not_deny_quorum);
     tcase_add_test(tcase, a_node_that_waits_for_the_start_is_up);
     tcase_add_test(tcase, an_earlier_fencing_does_not_explain_an_offline_node);
+    tcase_add_loop_test(tcase, a_wait_reports_a_new_failure_once_with_its_consequence, 0, 2);
     tcase_add_test(tcase, a_command_is_not_wrapped);
     tcase_add_loop_test(tcase, another_problem_of_an_affected_resource_is_no_consequence, 0, 2);
     tcase_add_test(tcase, a_promotion_that_waits_for_fencing_is_a_consequence);

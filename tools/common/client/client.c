@@ -14,6 +14,7 @@
 #include "tools/common/cli/tool_past.h"
 #include "tools/common/host/local_daemon.h"
 #include "tools/common/host/local_settings.h"
+#include "tools/common/status/new_failures.h"
 
 enum {
     TIMEOUT_MS = 30000,
@@ -284,46 +285,6 @@ mu_client_authorize(struct mu_tool *tool, json_t *change, const char **ret_refus
     return is_permitted;
 }
 
-/* The status lists the instances of a clone as "ID:NUMBER". */
-static bool
-is_resource(const json_t *status, const char *id)
-{
-    mu_field_foreach(one, status, "resources") {
-        const char *its = mu_field_text(one, "id");
-
-        if (id && its && mu_text_is_instance(its, id)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* An idle cluster may have given up. Among the problems of a resource, only a failed
- * operation has both a node and a time. */
-static void
-warn_of_failures(struct mu_tool *tool)
-{
-    json_auto_t *status = mu_client_try_status();
-    const json_t *first = NULL;
-    size_t more = 0;
-
-    mu_field_foreach(one, status, "problems") {
-        if (mu_field_time_or(one, "since", INT64_MIN) >= tool->started_ms &&
-            mu_field_text(one, "node") && is_resource(status, mu_field_text(one, "what"))) {
-            more += first != NULL;
-            first = first ? first : one;
-        }
-    }
-    if (first) {
-        mu_tool_warn(tool, "resource \"%s\" on node \"%s\": %s%s; run \"muster status\"",
-                     mu_field_text(first, "what"), mu_field_text(first, "node"),
-                     mu_field_text(first, "text"),
-                     more > 0 ? mu_text_make(&tool->arena, " (and %zu more failure%s)", more,
-                                             more == 1 ? "" : "s")
-                              : "");
-    }
-}
-
 int
 mu_client_settle(struct mu_tool *tool)
 {
@@ -334,13 +295,15 @@ mu_client_settle(struct mu_tool *tool)
         return MU_TOOL_OK;
     }
     code = mu_client_wait_idle(tool, &is_idle);
+    if (!code) { /* Even an idle cluster may have given up. */
+        json_auto_t *status = mu_client_try_status();
+
+        mu_new_failures_warn(tool, status, MU_NEW_FAILURES_ALL);
+    }
     if (!code && !is_idle) {
         return mu_tool_fail(tool, "timed out waiting for the cluster to become "
                                   "idle; run \"muster plan\" to see the "
                                   "pending actions");
-    }
-    if (!code) {
-        warn_of_failures(tool);
     }
     return code;
 }

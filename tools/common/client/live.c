@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/client/client.h"
+#include "tools/common/status/new_failures.h"
 
 enum {
     DEPTH_MAX = 4,   /* A primitive in a group in a clone, and one more. */
@@ -181,6 +182,8 @@ mu_live_wait(struct mu_tool *tool, int64_t timeout_ms,
         }
         json_decref(*ret_status);
         *ret_status = answer.result;
+        /* The fencing can take long, and its success erases the failure from the status. */
+        mu_new_failures_warn(tool, *ret_status, MU_NEW_FAILURES_FENCING);
         *ret_is_enough = is_enough(*ret_status, context);
         if (*ret_is_enough || mu_tool_now_ms() >= end_ms) {
             break;

@@ -23,6 +23,7 @@
 #include "tools/common/config/xml.h"
 #include "tools/common/preview/forecast.h"
 #include "tools/common/preview/preview.h"
+#include "tools/common/status/new_failures.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/node/drain_role.h"
 
@@ -685,6 +686,9 @@ follow(struct mu_tool *tool, const struct place *place)
 
     if (code) {
         return code;
+    }
+    if (!is_done) {
+        mu_new_failures_warn(tool, status, MU_NEW_FAILURES_ALL);
     }
     if (place->is_promoted && (is_done || place->is_once)) {
         code = tell_promoted(tool, place, status, mu_tool_now_ms() - began_ms);

@@ -13,6 +13,7 @@
 #include "tools/common/client/live.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/common/preview/forecast.h"
+#include "tools/common/status/new_failures.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/resource/restart_rolling.h"
 
@@ -237,6 +238,7 @@ follow(struct mu_tool *tool, struct restart *restart, json_t *answer)
                                 "cluster keeps trying; run \"muster status\"",
                                 id, reason ? ": " : "", reason ? reason : "");
         } else if (!is_done) {
+            mu_new_failures_warn(tool, status, MU_NEW_FAILURES_ALL);
             code = mu_tool_fail(tool,
                                 "timed out waiting for resource \"%s\" to "
                                 "restart; the restart continues in the "

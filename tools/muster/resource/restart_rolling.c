@@ -10,6 +10,7 @@
 #include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
 #include "tools/common/client/request.h"
+#include "tools/common/status/new_failures.h"
 
 enum { WAIT_MS = 3600000 };
 
@@ -201,6 +202,9 @@ end_await(struct rolling *rolling, const char *id, json_t **ret_status)
     const int code = mu_live_wait(rolling->tool, mu_tool_timeout_ms(rolling->tool, WAIT_MS),
                                   is_over, rolling, ret_status, &is_done);
 
+    if (!code && !is_done) {
+        mu_new_failures_warn(rolling->tool, *ret_status, MU_NEW_FAILURES_ALL);
+    }
     return code || is_done
                ? code
                : mu_tool_fail(
