@@ -242,6 +242,48 @@ START_TEST(a_lease_confirms_no_power_off)
 }
 END_TEST
 
+/* Returns the text of the event that the last look has added before its newest; or "". */
+static const char *
+previous_text(void)
+{
+    const json_t *notes = json_array_get(looked, json_array_size(looked) - 1);
+
+    return text_of(json_array_get(notes, json_array_size(notes) - 2), "text");
+}
+
+START_TEST(an_attempt_that_is_replaced_at_once_is_noted_as_failed)
+{
+    fencing_is(MU_FENCE_RUNNING);
+    (void)look(2101, false);
+    fence.attempt = 2;
+    fence.tries = 1;
+    fence.reason = "no light";
+    (void)look(2200, false);
+    ck_assert_str_eq(previous_text(),
+                     "fencing of node2 (reboot) with device ipmi: failed, will be retried: no light");
+    fence.state = MU_FENCE_PAUSING;
+    fence.tries = 0;
+    fence.rounds = 1;
+    (void)look(2300, false);
+    ck_assert_str_eq(previous_text(), "");
+    fence.state = MU_FENCE_RUNNING;
+    fence.attempt = 4;
+    fence.tries = 1;
+    (void)look(3400, false);
+    ck_assert_str_eq(previous_text(), "fencing of node2 (reboot) with device ipmi, attempt 3: "
+                                      "failed, will be retried: no light");
+    fence.attempt = 5;
+    fence.tries = 0;
+    fence.device = "pdu";
+    (void)look(3500, false);
+    ck_assert_str_eq(previous_text(),
+                     "fencing of node2 (reboot), attempt 4: failed, will be retried: no light");
+    fence.state = MU_FENCE_DONE;
+    (void)look(3600, false);
+    ck_assert_str_eq(previous_text(), "");
+}
+END_TEST
+
 /* The figures are what one optimises by; they count from the loss. */
 START_TEST(a_timeline_tells_each_step_in_milliseconds)
 {
@@ -941,6 +983,7 @@ main(void)
                         sizeof(losses) / sizeof(losses[0]));
     tcase_add_loop_test(all, repeated_membership_changes_are_reported_until_they_end, 0, 5);
     tcase_add_test(all, a_lease_confirms_no_power_off);
+    tcase_add_test(all, an_attempt_that_is_replaced_at_once_is_noted_as_failed);
     suite_add_tcase(suite, all);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

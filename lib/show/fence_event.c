@@ -4,8 +4,43 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "model/lease.h"
+
+/* If several devices must all succeed, a success is also followed by another attempt. */
+static bool
+may_need_several_devices(const struct mu_config *config, const struct mu_state_fence *fence)
+{
+    return strcmp(fence->action, "on") == 0 ||
+           (config &&
+            MU_ANY(level, config->levels, config->levels_count, level->devices_count > 1));
+}
+
+bool
+mu_fence_event_find_failure(const struct mu_config *config, const struct mu_state_fence *fence,
+                            struct mu_fence_event_seen seen, uint32_t attempt,
+                            struct mu_state_fence *ret_failed)
+{
+    const bool is_previous = attempt + 1 == fence->attempt && fence->state != MU_FENCE_PAUSING;
+    const bool is_same_device = is_previous && fence->tries > 0;
+
+    /* A node that has missed whole rounds gets their events from a peer, with the right times. */
+    if (!*fence->reason || fence->failure.code == MU_FAILURE_NO_QUORUM ||
+        fence->rounds > seen.rounds + 1 || (attempt == seen.attempt && !seen.is_running) ||
+        (!is_same_device && may_need_several_devices(config, fence))) {
+        return false;
+    }
+    *ret_failed = (struct mu_state_fence){
+        .op_id = fence->op_id,
+        .action = fence->action,
+        .state = MU_FENCE_PAUSING,
+        .attempt = attempt,
+        .device = is_same_device && fence->state == MU_FENCE_RUNNING ? fence->device : "",
+        .reason = is_same_device || (is_previous && attempt == seen.attempt) ? fence->reason : "",
+        .cause = ""};
+    return true;
+}
 
 void
 mu_fence_event_describe(const struct mu_state_fence *fence, const char *target, bool is_first,

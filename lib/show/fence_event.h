@@ -6,6 +6,20 @@
 
 #include "replica/state.h"
 
+/* How far a fencing was at its previous event; all zeros before the first. */
+struct mu_fence_event_seen {
+    uint32_t attempt;
+    uint32_t rounds;
+    bool is_running;
+};
+
+/* Within a round, an attempt replaces the failed one at once, so no state shows that failure.
+ * Returns whether 'attempt', which is older than the current one, has failed since 'seen'. If so,
+ * '*ret_failed' has what is still known about it. */
+bool mu_fence_event_find_failure(const struct mu_config *config, const struct mu_state_fence *fence,
+                                 struct mu_fence_event_seen seen, uint32_t attempt,
+                                 struct mu_state_fence *ret_failed);
+
 /* Writes the text of an event. Only the first event of a fencing has its cause. Not every attempt
  * gets an event for its start, so the attempts are numbered. */
 void mu_fence_event_describe(const struct mu_state_fence *fence, const char *target, bool is_first,

@@ -56,6 +56,7 @@ struct cause {
     uint32_t node_id;
     uint64_t fence_id; /* 0: the event is about the node. */
     struct link link;
+    struct mu_fence_event_seen seen;
 };
 
 struct seen_flight {
@@ -285,14 +286,14 @@ record_cause(struct mu_notes *history, struct cause cause)
     history->trigger = cause.link;
 }
 
-static const struct link *
+static const struct cause *
 find_cause(const struct mu_notes *history, uint32_t node_id, uint64_t fence_id)
 {
     for (uint64_t age = 1; age <= history->causes_count && age <= CAUSES_MAX; age++) {
         const struct cause *one = &history->causes[(history->causes_count - age) % CAUSES_MAX];
 
         if (one->node_id == node_id && one->fence_id == fence_id) {
-            return &one->link;
+            return one;
         }
     }
     return NULL;
@@ -476,7 +477,7 @@ note_nodes(struct pass *pass)
         }
         note(pass, &(struct about){.kind = "node", .node = node->name, .cause = cause}, &link,
              text);
-        record_cause(history, (struct cause){node->id, 0, link});
+        record_cause(history, (struct cause){.node_id = node->id, .link = link});
     }
 }
 
@@ -486,6 +487,36 @@ static bool
 is_inherited(const struct pass *pass, int64_t ended_ms)
 {
     return pass->diff.is_first_view && ended_ms != 0 && ended_ms < pass->history->looked_wall_ms;
+}
+
+static struct link
+fence_link_make(const struct link *cause, const struct mu_state_fence *fence)
+{
+    return link_make(cause, "f%" PRIu64 ".%" PRIu32 ".%d", fence->op_id, fence->attempt,
+                     (int)fence->state);
+}
+
+/* A new view replaces an attempt without its failure, or brings attempts of long ago. */
+static void
+note_failed_attempts(struct pass *pass, const struct mu_state_fence *fence, const char *target,
+                     const struct cause *previous)
+{
+    const struct mu_fence_event_seen seen =
+        previous ? previous->seen : (struct mu_fence_event_seen){0};
+    const struct about about = {
+        .kind = "fencing", .node = target, .cause = previous ? &previous->link : NULL};
+
+    for (uint32_t i = seen.attempt; !pass->diff.has_new_view && i < fence->attempt; i++) {
+        struct mu_state_fence failed;
+        char text[512];
+
+        if (mu_fence_event_find_failure(pass->state->config, fence, seen, i, &failed)) {
+            const struct link link = fence_link_make(about.cause, &failed);
+
+            mu_fence_event_describe(&failed, target, false, text, sizeof(text));
+            note(pass, &about, &link, text);
+        }
+    }
 }
 
 static void
@@ -498,7 +529,8 @@ note_fences(struct pass *pass)
         const char *target = mu_show_node(pass->state, one->target_id);
         const bool is_first = pass->diff.fences.items[i].kind == MU_FENCE_CHANGE_REQUESTED;
         struct mu_state_fence shown = *one;
-        const struct link *cause = NULL;
+        const struct cause *previous = find_cause(history, one->target_id, is_first ? 0 : one->op_id);
+        const struct link *cause = previous ? &previous->link : NULL;
         json_t *operation = NULL;
         struct link link;
         char text[512];
@@ -507,9 +539,8 @@ note_fences(struct pass *pass)
             (!is_first && pass->diff.fences.items[i].kind != MU_FENCE_CHANGE_PROGRESS)) {
             continue;
         }
-        cause = find_cause(history, one->target_id, is_first ? 0 : one->op_id);
-        link = link_make(cause, "f%" PRIu64 ".%" PRIu32 ".%d", one->op_id,
-                         one->attempt, (int)one->state);
+        note_failed_attempts(pass, one, target, previous);
+        link = fence_link_make(cause, one);
         shown.cause = mu_old_reason_reword_prefix(pass->arena, one->cause);
         mu_fence_event_describe(&shown, target, is_first, text, sizeof(text));
         if (one->state == MU_FENCE_DONE) {
@@ -528,7 +559,9 @@ note_fences(struct pass *pass)
         shown.asked_wall_ms = local_time_ms(pass, one->asked_wall_ms);
         mu_timeline_fence(history->timeline, target, &shown,
                           pass->sight->wall_ms);
-        record_cause(history, (struct cause){one->target_id, one->op_id, link});
+        record_cause(history,
+                     (struct cause){one->target_id, one->op_id, link,
+                                    {one->attempt, one->rounds, one->state == MU_FENCE_RUNNING}});
     }
 }
 
