@@ -276,6 +276,19 @@ START_TEST(a_node_that_waits_for_the_start_is_up)
 }
 END_TEST
 
+START_TEST(the_age_of_a_probed_state_is_a_lower_bound)
+{
+    json_auto_t *status = load("healthy");
+    struct mu_text_buffer text;
+
+    json_object_set_new(json_array_get(json_object_get(status, "resources"), 0), "since_inexact",
+                        json_true());
+    mu_text_buffer_init(&text, &arena);
+    mu_muster_status_render(status, &(struct mu_muster_status_view){.width = 100}, &text);
+    ck_assert_ptr_nonnull(strstr(text.data, " >4d\n"));
+}
+END_TEST
+
 START_TEST(a_wait_reports_a_new_failure_once_with_its_consequence)
 {
     json_auto_t *status = json_pack(
@@ -440,6 +453,7 @@ main(void)
     tcase_add_test(tcase, a_node_that_waits_does_not_deny_quorum);
     tcase_add_test(tcase, a_node_that_waits_for_the_start_is_up);
     tcase_add_test(tcase, an_earlier_fencing_does_not_explain_an_offline_node);
+    tcase_add_test(tcase, the_age_of_a_probed_state_is_a_lower_bound);
     tcase_add_loop_test(tcase, a_wait_reports_a_new_failure_once_with_its_consequence, 0, 2);
     tcase_add_test(tcase, a_command_is_not_wrapped);
     tcase_add_loop_test(tcase, another_problem_of_an_affected_resource_is_no_consequence, 0, 2);

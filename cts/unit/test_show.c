@@ -1142,6 +1142,32 @@ START_TEST(an_unclean_member_is_not_called_lost)
 }
 END_TEST
 
+START_TEST(neither_a_probe_nor_a_new_instance_dates_a_service)
+{
+    struct mu_state_history rows[] = {
+        {.node_id = 1, .op = {"ping", "start", 0}, .slot = MU_SLOT_LAST, .changed_ms = 1000},
+        {.node_id = 1, .op = {"web", "monitor", 0}, .slot = MU_SLOT_LAST, .changed_ms = 5000},
+        {.node_id = 2, .op = {"ping", "start", 0}, .slot = MU_SLOT_LAST, .changed_ms = 9000}};
+    struct mu_state_node_history both[] = {{.node_id = 1, .count = 2, .rows = rows},
+                                           {.node_id = 2, .count = 1, .rows = rows + 2}};
+    json_auto_t *answer = NULL;
+    const json_t *one;
+
+    state.node_histories = both;
+    state.node_histories_count = 2;
+    place("web", NULL, 0, 0, NULL);
+    place("ping", "ping:0", 0, 0, NULL);
+    place("ping", "ping:1", 1, 1, NULL);
+    answer = mu_show_status(&sight, &arena);
+    one = find(json_object_get(answer, "resources"), "id", "ping-clone");
+    ck_assert_str_eq(text_of(one, "since"), "1970-01-01T00:00:01.000Z");
+    ck_assert_ptr_null(json_object_get(one, "since_inexact"));
+    one = find(json_object_get(answer, "resources"), "id", "web");
+    ck_assert_str_eq(text_of(one, "since"), "1970-01-01T00:00:05.000Z");
+    ck_assert(json_is_true(json_object_get(one, "since_inexact")));
+}
+END_TEST
+
 START_TEST(a_failed_stop_with_a_failing_device_has_remedies_that_work)
 {
     struct mu_state_fence fence = {.target_id = 1,
@@ -1513,6 +1539,7 @@ main(void)
     tcase_add_test(tcase, reasons_that_are_no_utf8_are_made_so);
     tcase_add_test(tcase, an_unclean_member_is_not_called_lost);
     tcase_add_test(tcase, a_cluster_is_healthy_only_while_all_nodes_are_armed);
+    tcase_add_test(tcase, neither_a_probe_nor_a_new_instance_dates_a_service);
     tcase_add_test(tcase, an_untested_watchdog_is_shown_with_its_failover_time);
     tcase_add_test(tcase, a_witness_is_unknown_until_a_guard_reports_on_it);
     tcase_add_test(tcase, a_lease_fails_its_check_while_fencing_is_off_or_the_node_is_offline);

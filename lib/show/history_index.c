@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "show/history_index.h"
 
+#include "base/text.h"
+
 static void
 index_fill(struct mu_history_index *index)
 {
@@ -25,6 +27,7 @@ index_fill(struct mu_history_index *index)
         summary->has_failed |= row->slot == MU_SLOT_FAILURE;
         if (row->slot == MU_SLOT_LAST && row->changed_ms > summary->changed_ms) {
             summary->changed_ms = row->changed_ms;
+            summary->is_probe = mu_text_equal(row->op.name, "monitor");
         }
     }
 }

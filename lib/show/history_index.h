@@ -13,6 +13,7 @@
 
 struct mu_history_summary {
     int64_t changed_ms; /* Of the newest result that is not of a recurring operation; or 0. */
+    bool is_probe;      /* That result is of a probe. */
     bool has_failed;    /* A failure is recorded. */
 };
 

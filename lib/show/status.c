@@ -39,9 +39,14 @@ struct build {
     const struct mu_leases *leases; /* Null: self-fencing is off. */
 };
 
+struct since {
+    int64_t ms;      /* 0: unknown. */
+    bool is_inexact; /* A probe has found the state then; it can be older. */
+};
+
 /* When an instance became what it is: of the newest result that is not a recurring one,
- * where it is active or else anywhere; 0: nothing is known of it. */
-static int64_t
+ * where it is active or else anywhere. */
+static struct since
 since_of(const struct build *build, const struct mu_tree_item *item)
 {
     const struct mu_state *state = build->sight->state;
@@ -53,10 +58,40 @@ since_of(const struct build *build, const struct mu_tree_item *item)
             state, build->sight->snapshot->status->nodes[item->nodes[i]].name);
     }
     if (!place) {
-        return mu_history_index_find(build->histories, item->resource).changed_ms;
+        const struct mu_history_summary all = mu_history_index_find(build->histories, item->resource);
+
+        return (struct since){all.changed_ms, all.is_probe};
     }
     last = mu_evidence_find_last_op(state, place->id, item->resource);
-    return last ? last->changed_ms : 0;
+    return last ? (struct since){last->changed_ms, mu_text_equal(last->op.name, "monitor")}
+                : (struct since){0};
+}
+
+/* A group has its state since the last change of a member. A clone or bundle has its 'role' as long
+ * as its oldest instance in that role; the last member of an instance completes it. */
+static struct since
+container_since(const struct build *build, const struct mu_tree_item *item,
+                const struct mu_tree_item *const *rows, uint32_t count, enum mu_role role)
+{
+    const bool is_replicated = item->kind != MU_RESOURCE_GROUP && role > MU_ROLE_STOPPED;
+    const struct mu_tree_item *chosen = NULL;
+    struct since since = {0};
+
+    for (uint32_t i = count; i-- > 0;) {
+        struct since its;
+
+        if (!rows[i]->resource ||
+            (is_replicated &&
+             (rows[i]->role != role || (chosen && rows[i]->index != chosen->index)))) {
+            continue;
+        }
+        its = since_of(build, rows[i]);
+        if (its.ms != 0 && (!chosen || (is_replicated ? its.ms < since.ms : its.ms > since.ms))) {
+            chosen = rows[i];
+            since = its;
+        }
+    }
+    return since;
 }
 
 /* Before a cold start only the stored configuration is known. */
@@ -435,6 +470,7 @@ instance_json(const struct build *build, const struct mu_tree_item *item)
     const struct mu_status *status = build->sight->snapshot->status;
     json_t *nodes = json_array();
     const char *target = "Started";
+    const struct since since = since_of(build, item);
     const struct mu_replication *replica =
         item->nodes_count == 1 && !item->is_unknown
             ? mu_replication_find(&build->replicas, item->index, item->nodes[0])
@@ -451,13 +487,14 @@ instance_json(const struct build *build, const struct mu_tree_item *item)
         target = mu_names_role(item->after->role);
     }
     entry = json_pack(
-        "{s:s, s:s, s:s?, s:s?, s:s, s:s, s:o, s:b, s:b, s:b, s:s?, s:o, s:s?, s:s}", "id",
+        "{s:s, s:s, s:s?, s:s?, s:s, s:s, s:o, s:b, s:b, s:b, s:s?, s:o, s:o*, s:s?, s:s}", "id",
         item->name, "kind", "primitive", "agent",
         item->index == MU_CONFIG_NONE ? NULL : item->agent, "parent",
         parent_name(build, item), "role", mu_names_role(item->role),
         "target_role", target, "nodes", nodes, "managed", item->is_managed ? 1 : 0,
         "failed", item->is_failed ? 1 : 0, "blocked", item->is_blocked ? 1 : 0,
-        "pending", item->next, "since", mu_show_time(since_of(build, item)), "reason",
+        "pending", item->next, "since", mu_show_time(since.ms), "since_inexact",
+        since.is_inexact ? json_true() : NULL, "reason",
         item->reason, "state", state_word(item->role, item->is_failed, item->is_unknown));
     if (mu_health_is_in_transition(build->sight->snapshot->config, item)) {
         (void)json_object_set_new(entry, "serving", json_false());
@@ -505,25 +542,24 @@ container_json(const struct build *build, const struct mu_tree_item *item,
 {
     enum mu_role role = MU_ROLE_STOPPED;
     const char *reason = NULL;
-    int64_t since_ms = 0;
+    struct since since;
 
     for (uint32_t i = 0; i < count; i++) {
-        int64_t its_ms = rows[i]->resource ? since_of(build, rows[i]) : 0;
-
-        since_ms = its_ms > since_ms ? its_ms : since_ms;
         role = rows[i]->role > role ? rows[i]->role : role;
         if (!reason || (rows[i]->part == MU_TREE_PART_CONTAINER && rows[i]->reason)) {
             reason = rows[i]->reason;
         }
     }
+    since = container_since(build, item, rows, count, role);
     return json_pack(
-        "{s:s, s:s, s:n, s:s?, s:s, s:b, s:b, s:b, s:n, s:b, s:o, s:s, s:o, s:s?, s:s}", "id",
+        "{s:s, s:s, s:n, s:s?, s:s, s:b, s:b, s:b, s:n, s:b, s:o, s:s, s:o, s:o*, s:s?, s:s}", "id",
         item->name, "kind", mu_names_resource_kind(item->kind), "agent", "parent",
         item->parent ? item->parent->name : NULL, "target_role",
         item->wanted ? item->wanted : "Started", "managed", 1, "failed", 0, "blocked", 0,
         "pending", "promotable", item->is_promotable ? 1 : 0, "nodes",
         places_build(build, rows, count), "role", mu_names_role(role), "since",
-        mu_show_time(since_ms), "reason", reason, "state", container_state(rows, count));
+        mu_show_time(since.ms), "since_inexact", since.is_inexact ? json_true() : NULL, "reason",
+        reason, "state", container_state(rows, count));
 }
 
 /* The replica whose first part is in 'rows', of which 'left' remain. */

@@ -59,7 +59,6 @@ struct tally { /* Primitives below an item. */
     unsigned healthy;
     unsigned unknown; /* On an unclean node; neither active nor promoted. */
     bool has_partial; /* A replica has both active and stopped parts. */
-    int64_t since_ms; /* Newest change; 0 unknown. */
     MU_VEC(const char *) nodes;
     MU_VEC(const char *) promoted_nodes;
 };
@@ -595,7 +594,6 @@ count_replica(const struct page *page, const struct item *item, struct tally *ta
     tally->promoted += parts.promoted > 0;
     tally->unknown += parts.unknown > 0;
     tally->healthy += parts.healthy == parts.count;
-    tally->since_ms = parts.since_ms > tally->since_ms ? parts.since_ms : tally->since_ms;
     add_places(page, item->json, parts.promoted > 0, tally);
 }
 
@@ -608,7 +606,6 @@ count_below(const struct page *page, const struct item *item,
     bool is_active = !is_unknown && !json_is_false(json_object_get(item->json, "serving")) &&
                      json_array_size(json_object_get(item->json, "nodes")) > 0;
     unsigned weight = (unsigned)mu_field_number(item->json, "weight");
-    int64_t since_ms;
 
     if (mu_field_text_equals(item->json, "kind", "replica")) {
         count_replica(page, item, tally);
@@ -627,10 +624,6 @@ count_below(const struct page *page, const struct item *item,
     tally->promoted += is_promoted ? weight : 0;
     tally->unknown += is_unknown ? weight : 0;
     tally->healthy += mu_status_fold_is_healthy(item->json) ? weight : 0;
-    since_ms = mu_field_time_or(item->json, "since", 0);
-    if (since_ms > tally->since_ms) {
-        tally->since_ms = since_ms;
-    }
     add_places(page, item->json, is_promoted, tally);
 }
 
@@ -756,6 +749,7 @@ fill_state(const struct page *page, struct mu_table_row *row,
            const struct item *item, const struct tally *tally)
 {
     const char *pending = mu_field_text(item->json, "pending");
+    const char *since = age_of(page, mu_field_time_or(item->json, "since", 0));
     struct mu_arena *arena = page->text->arena;
     const char *mark = symbol(page, "○", "-");
     const char *word = "stopped";
@@ -790,7 +784,10 @@ fill_state(const struct page *page, struct mu_table_row *row,
     row->cells[COLUMN_NODE].text = mu_field_text(item->json, "places")
                                        ? mu_field_text(item->json, "places")
                                        : nodes_text(page, tally);
-    row->cells[COLUMN_SINCE].text = age_of(page, tally->since_ms);
+    row->cells[COLUMN_SINCE].text =
+        since && mu_field_is_true(item->json, "since_inexact")
+            ? mu_text_make(arena, "%s%s", page->view->is_utc ? "before " : ">", since)
+            : since;
     if (item->children.count == 0 || tally->active < tally->count) {
         row->cells[COLUMN_NOTE].text = note_of(page, item);
     }

@@ -121,10 +121,13 @@ new_summary(const json_t *model, const json_t *array, const index_vec *members)
     json_t *summary = json_deep_copy(model);
 
     for (size_t i = 0; i < members->count; i++) {
-        const char *since = mu_field_text_or(json_array_get(array, members->items[i]), "since", "");
+        const json_t *member = json_array_get(array, members->items[i]);
+        const char *since = mu_field_text_or(member, "since", "");
 
         if (strcmp(since, mu_field_text_or(summary, "since", "")) > 0) {
             set_text(summary, "since", since);
+            (void)json_object_set_new(summary, "since_inexact",
+                                      json_boolean(mu_field_is_true(member, "since_inexact")));
         }
     }
     set_number(summary, "folded", members->count);

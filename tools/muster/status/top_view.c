@@ -143,8 +143,11 @@ age(struct screen *screen, const json_t *object, const char *name)
 {
     int64_t when_ms = mu_field_time_or(object, name, INT64_MIN);
 
-    return when_ms == INT64_MIN ? NULL
-                                : mu_tool_format_span(screen->arena, screen->now_ms - when_ms);
+    return when_ms == INT64_MIN
+               ? NULL
+               : mu_text_make(screen->arena, "%s%s",
+                              mu_field_is_true(object, "since_inexact") ? ">" : "",
+                              mu_tool_format_span(screen->arena, screen->now_ms - when_ms));
 }
 
 static void

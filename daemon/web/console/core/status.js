@@ -25,8 +25,8 @@ export function treeOf(resources) {
   return tops;
 }
 
-export function tallyOf(item, tally = {count: 0, active: 0, promoted: 0, healthy: 0, since: "", nodes: new Set(),
-                                promotedNodes: new Set()}) {
+export function tallyOf(item, tally = {count: 0, active: 0, promoted: 0, healthy: 0, nodes: new Set(),
+                                promotedNodes: new Set(), since: item.one.since_inexact ? "" : item.one.since ?? ""}) {
   const one = item.one;
   if (item.below.length) {
     item.below.forEach(child => tallyOf(child, tally));
@@ -42,7 +42,6 @@ export function tallyOf(item, tally = {count: 0, active: 0, promoted: 0, healthy
     one.nodes.forEach(node => tally.promotedNodes.add(node));
   }
   tally.healthy += isHealthy(one);
-  if (one.since && one.since > tally.since) tally.since = one.since;
   one.nodes.forEach(node => tally.nodes.add(node));
   return tally;
 }
