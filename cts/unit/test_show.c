@@ -1142,6 +1142,22 @@ START_TEST(an_unclean_member_is_not_called_lost)
 }
 END_TEST
 
+START_TEST(a_missing_agent_needs_more_than_a_cleanup)
+{
+    fail_web();
+    histories[0].op.interval_ms = 0;
+    histories[0].rc = MU_RC_NOT_INSTALLED;
+    histories[0].status = MU_OP_STATUS_NOT_INSTALLED;
+    place("web", NULL, MU_PLAN_NONE, MU_PLAN_NONE, "no node can run it");
+    ck_assert_ptr_nonnull(strstr(problem_field("web", "next"),
+                                 "name with \"muster configure edit web\", or install the agent"));
+    ck_assert_str_eq(problem_field("web", "clear"), "(none)");
+    fail_web();
+    histories[0].rc = MU_RC_UNIMPLEMENTED;
+    ck_assert_ptr_nonnull(strstr(problem_field("web", "next"), "correct or remove the operation"));
+}
+END_TEST
+
 START_TEST(neither_a_probe_nor_a_new_instance_dates_a_service)
 {
     struct mu_state_history rows[] = {
@@ -1539,6 +1555,7 @@ main(void)
     tcase_add_test(tcase, reasons_that_are_no_utf8_are_made_so);
     tcase_add_test(tcase, an_unclean_member_is_not_called_lost);
     tcase_add_test(tcase, a_cluster_is_healthy_only_while_all_nodes_are_armed);
+    tcase_add_test(tcase, a_missing_agent_needs_more_than_a_cleanup);
     tcase_add_test(tcase, neither_a_probe_nor_a_new_instance_dates_a_service);
     tcase_add_test(tcase, an_untested_watchdog_is_shown_with_its_failover_time);
     tcase_add_test(tcase, a_witness_is_unknown_until_a_guard_reports_on_it);

@@ -329,6 +329,30 @@ problem_make(const struct report *report, const struct mu_state_node *node,
         .since_ms = mark->last_ms};
 }
 
+/* A cleanup alone would only repeat a failure whose cause is a wrong name or a missing agent. */
+static void
+advise_correction(struct mu_arena *arena, const struct mu_state_history *failure, const char *id,
+                  struct mu_diagnostic *problem)
+{
+    const char *advice;
+
+    if (failure->status == MU_OP_STATUS_NOT_INSTALLED) {
+        advice = mu_text_make(arena,
+                              "correct the agent's name with \"muster configure edit %s\", or "
+                              "install the agent and then clean up the failure",
+                              id);
+        problem->remedies.command = NULL;
+        problem->remedies.action = NULL;
+    } else if (failure->rc == MU_RC_UNIMPLEMENTED && failure->op.interval_ms > 0) {
+        advice = mu_text_make(
+            arena, "correct or remove the operation with \"muster configure edit %s\"", id);
+    } else {
+        return;
+    }
+    problem->detail =
+        problem->detail ? mu_text_make(arena, "%s; %s", advice, problem->detail) : advice;
+}
+
 static void
 add_failure(struct report *report, const struct mu_state_history *failure)
 {
@@ -391,6 +415,9 @@ add_failure(struct report *report, const struct mu_state_history *failure)
         problem.severity =
             instance && instance->is_disabled ? MU_SEVERITY_NOTICE : MU_SEVERITY_ERROR;
         problem.detail = next_steps(report, failure);
+        if (instance && instance->index != MU_CONFIG_NONE) {
+            advise_correction(arena, failure, instance->id, &problem);
+        }
     }
     add(report, &problem);
 }
