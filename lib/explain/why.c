@@ -827,14 +827,13 @@ nowhere_text(const struct mu_why *why, uint32_t instance)
     return text.data;
 }
 
-/* The colocation that alone keeps 'instance' from all other nodes that could
- * run something: it follows another resource. Null: that is not so. */
+/* The colocation that alone keeps 'instance' from another node, which could otherwise run it.
+ * Null: there is no such node. */
 static const char *
 company_text(const struct mu_why *why, uint32_t instance)
 {
     const struct mu_plan_instance *about = &why->plan->instances[instance];
     struct mu_why_reasons reasons;
-    const char *found = NULL;
 
     for (uint32_t node = 0; node < why->plan->nodes_count; node++) {
         const char *obstacle = mu_why_not(why, instance, node);
@@ -851,12 +850,11 @@ company_text(const struct mu_why *why, uint32_t instance)
                           strcmp(mu_why_reason(why, reasons.items[i], node),
                                  obstacle) == 0;
         }
-        if (!is_company || (found && strcmp(found, obstacle) != 0)) {
-            return NULL;
+        if (is_company) {
+            return obstacle;
         }
-        found = obstacle;
     }
-    return found;
+    return NULL;
 }
 
 /* The reason that made most of the difference to the next node. */
