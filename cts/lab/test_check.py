@@ -246,5 +246,28 @@ class FailingFencing(CheckTest):
         self.assertIn("was confirmed off", self.good("why", "node2"))
 
 
+class FailingMove(CheckTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(2)
+
+    def test_the_commands_report_a_failed_stop_and_its_fencing(self):
+        self.configure("primitive app ocf:heartbeat:Delay params startdelay=0 "
+                       "mondelay=0 stopdelay=600 op stop timeout=1s meta resource-stickiness=100\n"
+                       "location home app 10: node2\n"
+                       "primitive power stonith:fence_lab\n")
+        self.settle()
+        self.assertEqual(self.resource("app")["nodes"], ["node2"])
+        self.assertEqual(self.done("resource", "cleanup", "app").stderr, "nothing to clean up\n")
+        self.lab.fence_mode("fail")
+        self.lab.shell("node1", "muster resource move app node1 >/run/out 2>&1 &")
+        self.lab.wait(lambda: "waiting for the fencing of node2"
+                      in self.lab.shell("node1", "cat /run/out"), "the move reports the fencing")
+        self.assertEqual(self.lab.shell("node1", "cat /run/out").count("stop timed out"), 1)
+        self.lab.wait(lambda: "attempt 4: failed" in self.good("events"), "two rounds have failed")
+        self.assertIn("attempt 3: failed", self.good("events"))
+        self.assertIn("until that node is fenced", self.done("resource", "cleanup", "app").stderr)
+
+
 if __name__ == "__main__":
     run_tests()

@@ -2,12 +2,13 @@
 #include "tools/common/client/request.h"
 
 #include "tools/common/cli/error.h"
+#include "tools/common/cli/field.h"
 #include "tools/common/client/client.h"
 #include "tools/common/client/review.h"
 #include "tools/common/preview/request_preview.h"
 
-int
-mu_request_send(struct mu_tool *tool, const char *name, const char *const *pairs)
+static int
+request_send(struct mu_tool *tool, const char *name, const char *const *pairs, bool is_reported)
 {
     json_auto_t *request = NULL;
     json_t *result = NULL;
@@ -32,7 +33,22 @@ mu_request_send(struct mu_tool *tool, const char *name, const char *const *pairs
     if (code) {
         return code;
     }
+    if (is_reported && mu_field_text(result, "text")) {
+        mu_tool_say(tool, "%s", mu_field_text(result, "text"));
+    }
     (void)json_object_del(result, "diagnostics"); /* They were presented above. */
     (void)mu_tool_answer(tool, result);
     return MU_TOOL_OK;
+}
+
+int
+mu_request_send(struct mu_tool *tool, const char *name, const char *const *pairs)
+{
+    return request_send(tool, name, pairs, false);
+}
+
+int
+mu_request_send_and_report(struct mu_tool *tool, const char *name, const char *const *pairs)
+{
+    return request_send(tool, name, pairs, true);
 }

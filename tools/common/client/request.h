@@ -14,4 +14,8 @@
 MU_NODISCARD int mu_request_send(struct mu_tool *tool, const char *name,
                                  const char *const *pairs);
 
+/* Like mu_request_send(), but prints what the daemon reports to have done. */
+MU_NODISCARD int mu_request_send_and_report(struct mu_tool *tool, const char *name,
+                                            const char *const *pairs);
+
 #endif /* MU_TOOLS_COMMON_REQUEST_H */

@@ -342,8 +342,11 @@ forget(struct mu_tool *tool, const char *request, const char *id, const char *no
     json_auto_t *status = id && !is_exact && !tool->file ? mu_client_try_status() : NULL;
     const char *group = group_find(status, id);
     const char *scope = group && may_clean_all() ? group : id;
+    const char *const pairs[] = {"resource", scope, "node", node, NULL};
 
-    return mu_request_send(tool, request, (const char *[]){"resource", scope, "node", node, NULL});
+    /* The daemon words its reply to a refresh as that to a cleanup. */
+    return strcmp(request, "cleanup") == 0 ? mu_request_send_and_report(tool, request, pairs)
+                                           : mu_request_send(tool, request, pairs);
 }
 
 int
