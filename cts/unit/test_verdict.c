@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "model/cib_status.h"
 #include "model/failure_mark.h"
+#include "sched/sched.h"
 #include "whatif/inject.h"
 #include "whatif/verdict.h"
 
@@ -213,6 +214,36 @@ START_TEST(an_untested_standby_matters_only_without_another)
 }
 END_TEST
 
+#define BACKOFF \
+    "<meta_attributes id='m'><nvpair id='b' name='failure-backoff' value='1h'/></meta_attributes>"
+
+static void
+start_fail(uint32_t node)
+{
+    const struct mu_inject_failure failure = {
+        {.id = "web"}, mu_config_find_resource(snapshot->config, "web"), "start", false};
+
+    snapshot->now_ms = 1000000;
+    snapshot = mu_inject_op_failed(&arena, snapshot, node, &failure);
+    snapshot = mu_inject_plan(&arena, snapshot, mu_sched_plan(&arena, snapshot, MU_SCHED_AHEAD));
+}
+
+START_TEST(a_retry_is_reported_but_is_no_tolerance)
+{
+    const struct mu_audit_outcome *outcome;
+
+    cluster(3, POWER WEB, BAN("web", "n3"));
+    start_fail(1);
+    assert_refused("web is not recovered if n1 fails");
+
+    cluster(3, POWER DUMMY("web", BACKOFF), BAN("web", "n3"));
+    start_fail(1);
+    assert_refused("if n1 fails, web is down until a retry on n2 succeeds");
+    outcome = mu_audit_lose(&arena, mu_audit_make(&arena, snapshot), &(uint32_t){0}, 1);
+    ck_assert_ptr_nonnull(strstr(outcome->losses[0].text, "the cluster retries it on n2"));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -231,6 +262,7 @@ main(void)
     tcase_add_test(tests, the_service_behind_an_address_is_unverified);
     tcase_add_test(tests, a_past_loop_counts_as_long_as_its_failures);
     tcase_add_loop_test(tests, an_untested_standby_matters_only_without_another, 0, 2);
+    tcase_add_test(tests, a_retry_is_reported_but_is_no_tolerance);
     suite_add_tcase(suite, tests);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

@@ -904,6 +904,21 @@ is_blocked(const struct mu_plan *plan, uint32_t primitive)
                   item->primitive == primitive && item->is_blocked);
 }
 
+/* Returns the node on which failure-backoff will retry 'primitive', or null. A retry is no
+ * recovery, because the resource has failed there. */
+static const char *
+retry_node_find(const struct trial *trial, uint32_t primitive)
+{
+    const struct mu_plan *plan = trial->plan;
+    const struct mu_plan_instance *instance =
+        plan && trial->snapshot->is_quorate && trial->unfenceable == MU_PLAN_NONE
+            ? MU_FIND(one, plan->instances, plan->instances_count,
+                      one->config == primitive && one->retry_ms != 0)
+            : NULL;
+
+    return instance ? trial->snapshot->status->nodes[instance->retry_node].name : NULL;
+}
+
 enum {
     NODES_NAMED_MAX = 4, /* In the reason for one resource. */
     NAMES_MAX = 3,       /* In the line about the whole cluster. */
@@ -930,6 +945,7 @@ audit_reason(const struct trial *trial, uint32_t primitive)
     const struct mu_plan_placement *former = place_of(trial->audit, primitive);
     /* Among very many nodes, the one that it ran on must not be left out. */
     uint32_t first = former && !is_voter(snapshot, former->node) ? former->node : MU_PLAN_NONE;
+    const char *retry_node = retry_node_find(trial, primitive);
     uint32_t named = 0;
 
     if (is_blocked(plan, primitive)) {
@@ -957,6 +973,9 @@ audit_reason(const struct trial *trial, uint32_t primitive)
     if (named > NODES_NAMED_MAX) {
         mu_text_buffer_add(&text, "; %u more %s not listed", named - NODES_NAMED_MAX,
                            named - NODES_NAMED_MAX == 1 ? "node is" : "nodes are");
+    }
+    if (retry_node) {
+        mu_text_buffer_add(&text, "; the cluster retries it on %s (failure-backoff)", retry_node);
     }
     return named > 0 || !reason ? text.data : reason;
 }
@@ -1207,9 +1226,16 @@ trial_run(struct mu_arena *arena, const struct mu_audit *audit,
         outcome->cause = "planning is suspended";
     }
     if (count > 0 && !outcome->cause && outcome->level == MU_AUDIT_LOST) {
-        outcome->cause = mu_text_make(
-            arena, "%s is not recovered if %s %s", outcome->losses[0].part,
-            lost_names_format(&trial, count), count == 1 ? "fails" : "fail");
+        const char *part = outcome->losses[0].part;
+        const char *event_text = mu_text_make(arena, "%s %s", lost_names_format(&trial, count),
+                                              count == 1 ? "fails" : "fail");
+        const char *retry_node =
+            retry_node_find(&trial, mu_config_find_resource(audit->snapshot->config, part));
+
+        outcome->cause =
+            retry_node ? mu_text_make(arena, "if %s, %s is down until a retry on %s succeeds",
+                                      event_text, part, retry_node)
+                       : mu_text_make(arena, "%s is not recovered if %s", part, event_text);
         for (uint32_t i = 0; i < outcome->losses_count; i++) {
             const char *node = failed_drill_node(&trial, outcome->losses[i].part);
 
