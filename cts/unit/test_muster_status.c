@@ -432,6 +432,33 @@ START_TEST(an_offline_node_explains_only_one_stopped_instance)
 }
 END_TEST
 
+START_TEST(an_offline_node_does_not_explain_an_instance_that_an_online_node_lacks)
+{
+    json_t *status = load("fault-fenced");
+
+    json_array_append_new(json_object_get(status, "nodes"),
+                          json_pack("{s:s, s:s}", "name", "node4", "state", "online"));
+    update_entry(status, "resources", "id", "db:2", json_pack("{s:s}", "reason", "banned"));
+    ck_assert_ptr_nonnull(strstr(text_of(status), "banned"));
+    json_decref(status);
+}
+END_TEST
+
+START_TEST(a_quorum_device_warning_explains_no_stopped_resource)
+{
+    json_t *status = load("fault-fenced");
+
+    update_entry(status, "resources", "id", "app",
+                 json_pack("{s:s, s:[], s:s}", "state", "stopped", "nodes", "reason", "no ticket"));
+    add_resource_problem(status, "app", NULL, "stopped: no ticket");
+    json_array_append_new(json_object_get(status, "problems"),
+                          json_pack("{s:s, s:s, s:s, s:s}", "code", "quorum", "severity", "warning",
+                                    "what", "quorum device", "text", "it is not voting"));
+    ck_assert_ptr_nonnull(strstr(text_of(status), "app   stopped: no ticket"));
+    json_decref(status);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -460,6 +487,8 @@ main(void)
     tcase_add_test(tcase, a_promotion_that_waits_for_fencing_is_a_consequence);
     tcase_add_test(tcase, lost_quorum_does_not_hide_a_node_that_is_known_to_run);
     tcase_add_test(tcase, an_offline_node_explains_only_one_stopped_instance);
+    tcase_add_test(tcase, an_offline_node_does_not_explain_an_instance_that_an_online_node_lacks);
+    tcase_add_test(tcase, a_quorum_device_warning_explains_no_stopped_resource);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -47,10 +47,12 @@ repeats_text(const json_t *problem, const char *text)
     return text && strstr(mu_field_text_or(problem, "text", ""), text);
 }
 
+/* Warnings about a quorum device have the same code. */
 static bool
 is_quorum_problem(const json_t *status, const json_t *problem)
 {
     return mu_field_text_equals(problem, "code", "quorum") &&
+           mu_field_text_equals(problem, "severity", "error") &&
            !mu_field_text(json_object_get(status, "cluster"), "waiting_for");
 }
 
@@ -307,6 +309,17 @@ explain_instance(const struct resource *resource)
     }
 }
 
+/* If an online node has no instance either, a stopped instance can have another cause. */
+static bool
+lacks_only_offline_nodes(const struct grouping *grouping, const struct resource *clone)
+{
+    const size_t active = json_array_size(json_object_get(clone->json, "nodes"));
+    const size_t all = json_array_size(json_object_get(grouping->status, "nodes"));
+
+    return grouping->offline && clone->stopped_count <= grouping->offline_count && active > 0 &&
+           active + grouping->offline_count >= all;
+}
+
 /* Finds the resources on unclean nodes, and the instances that only lack the offline nodes. */
 static void
 find_affected(struct grouping *grouping)
@@ -323,9 +336,8 @@ find_affected(struct grouping *grouping)
             for (struct resource *at = one; at; at = at->parent) {
                 at->cause = cause;
             }
-        } else if (one->parent && lacks_node(one) && grouping->offline &&
-                   one->parent->stopped_count <= grouping->offline_count &&
-                   json_array_size(json_object_get(one->parent->json, "nodes")) > 0) {
+        } else if (one->parent && lacks_node(one) &&
+                   lacks_only_offline_nodes(grouping, one->parent)) {
             add_affected(grouping, grouping->offline, one);
             explain_instance(one);
         }
