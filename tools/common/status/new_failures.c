@@ -76,11 +76,12 @@ mu_new_failures_describe(struct mu_arena *arena, const json_t *status,
 void
 mu_new_failures_warn(struct mu_tool *tool, const json_t *status, enum mu_new_failures_scope scope)
 {
-    static int64_t since_ms; /* A command can wait several times. */
+    static int64_t since_by_scope[MU_NEW_FAILURES_FENCING + 1]; /* A command can wait often. */
+    int64_t *since_ms = &since_by_scope[scope];
     const char *text;
 
-    since_ms = since_ms > tool->started_ms ? since_ms : tool->started_ms;
-    text = mu_new_failures_describe(&tool->arena, status, scope, &since_ms);
+    *since_ms = *since_ms > tool->started_ms ? *since_ms : tool->started_ms;
+    text = mu_new_failures_describe(&tool->arena, status, scope, since_ms);
     if (text) {
         mu_tool_warn(tool, "%s; run \"muster status\"", text);
     }

@@ -19,7 +19,7 @@ enum mu_new_failures_scope {
 const char *mu_new_failures_describe(struct mu_arena *arena, const json_t *status,
                                      enum mu_new_failures_scope scope, int64_t *since_ms);
 
-/* Warns of the failures since the start of the command, but of none twice. */
+/* Warns of the failures since the start of the command, but of none twice in one scope. */
 void mu_new_failures_warn(struct mu_tool *tool, const json_t *status,
                           enum mu_new_failures_scope scope);
 
