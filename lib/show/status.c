@@ -67,6 +67,13 @@ since_of(const struct build *build, const struct mu_tree_item *item)
                 : (struct since){0};
 }
 
+/* Each replica of a bundle has resources of its own, so they correspond by their part. */
+static bool
+is_same_member(const struct mu_tree_item *one, const struct mu_tree_item *other)
+{
+    return one->part == other->part && (one->part != MU_TREE_PART_NONE || one->index == other->index);
+}
+
 /* A group has its state since the last change of a member. A clone or bundle has its 'role' as long
  * as its oldest instance in that role; the last member of an instance completes it. */
 static struct since
@@ -82,7 +89,7 @@ container_since(const struct build *build, const struct mu_tree_item *item,
 
         if (!rows[i]->resource ||
             (is_replicated &&
-             (rows[i]->role != role || (chosen && rows[i]->index != chosen->index)))) {
+             (rows[i]->role != role || (chosen && !is_same_member(rows[i], chosen))))) {
             continue;
         }
         its = since_of(build, rows[i]);
