@@ -241,6 +241,12 @@ START_TEST(a_retry_is_reported_but_is_no_tolerance)
     assert_refused("if n1 fails, web is down until a retry on n2 succeeds");
     outcome = mu_audit_lose(&arena, mu_audit_make(&arena, snapshot), &(uint32_t){0}, 1);
     ck_assert_ptr_nonnull(strstr(outcome->losses[0].text, "the cluster retries it on n2"));
+
+    cluster(3, POWER DUMMY("web", BACKOFF), HOME BAN("web", "n3"));
+    snapshot->now_ms = 1000000;
+    standby_mark((struct mu_failure_mark){
+        .resource = "web", .count = 3, .is_loop = true, .cause = MU_SERIES_CRASH});
+    assert_refused("web is not recovered if n1 fails (web was in a crash loop on n2)");
 }
 END_TEST
 

@@ -1229,8 +1229,10 @@ trial_run(struct mu_arena *arena, const struct mu_audit *audit,
         const char *part = outcome->losses[0].part;
         const char *event_text = mu_text_make(arena, "%s %s", lost_names_format(&trial, count),
                                               count == 1 ? "fails" : "fail");
-        const char *retry_node =
-            retry_node_find(&trial, mu_config_find_resource(audit->snapshot->config, part));
+        const char *retry_node = /* After a failed drill, a retry is expected to fail. */
+            failed_drill_node(&trial, part)
+                ? NULL
+                : retry_node_find(&trial, mu_config_find_resource(audit->snapshot->config, part));
 
         outcome->cause =
             retry_node ? mu_text_make(arena, "if %s, %s is down until a retry on %s succeeds",
