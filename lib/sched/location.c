@@ -848,6 +848,15 @@ ban(struct mu_sched *sched, struct mu_sched_resource *resource,
                                  .numbers = {demand->is_granted ? 1 : 0}});
 }
 
+/* The plan takes a running demotion for done, but a node is fenced only for a role that has been
+ * reached. */
+static bool
+is_role_anticipated(const struct mu_sched_resource *resource, enum mu_role role)
+{
+    return role == MU_ROLE_UNPROMOTED && resource->pending_task &&
+           mu_action_verb_of(resource->pending_task) == MU_VERB_DEMOTE;
+}
+
 static void
 loss_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
            const struct demand *demand)
@@ -866,7 +875,7 @@ loss_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
         }
         break;
     case MU_LOSS_FENCE:
-        if (!is_role) {
+        if (!is_role || is_role_anticipated(resource, demand->role)) {
             break;
         }
         ban(sched, resource, demand);
