@@ -1151,7 +1151,7 @@ START_TEST(a_missing_agent_needs_more_than_a_cleanup)
     place("web", NULL, MU_PLAN_NONE, MU_PLAN_NONE, "no node can run it");
     ck_assert_ptr_nonnull(strstr(problem_field("web", "next"),
                                  "name with \"muster configure edit web\", or install the agent"));
-    ck_assert_str_eq(problem_field("web", "clear"), "(none)");
+    ck_assert_str_eq(problem_field("web", "clear"), "muster resource cleanup web");
     fail_web();
     histories[0].rc = MU_RC_UNIMPLEMENTED;
     ck_assert_ptr_nonnull(strstr(problem_field("web", "next"), "correct or remove the operation"));

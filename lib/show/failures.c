@@ -341,8 +341,6 @@ advise_correction(struct mu_arena *arena, const struct mu_state_history *failure
                               "correct the agent's name with \"muster configure edit %s\", or "
                               "install the agent and then clean up the failure",
                               id);
-        problem->remedies.command = NULL;
-        problem->remedies.action = NULL;
     } else if (failure->rc == MU_RC_UNIMPLEMENTED && failure->op.interval_ms > 0) {
         advice = mu_text_make(
             arena, "correct or remove the operation with \"muster configure edit %s\"", id);
