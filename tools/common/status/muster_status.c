@@ -808,8 +808,7 @@ is_out_of_service(const json_t *resource)
 {
     return (mu_field_text_equals(resource, "state", "stopped") ||
             mu_field_text_equals(resource, "state", "unknown")) &&
-           mu_field_is_true(resource, "managed") && !mu_field_is_true(resource, "blocked") &&
-           !mu_field_text(resource, "pending");
+           mu_status_cause_is_controlled(resource);
 }
 
 /* Returns whether a row for 'child' would only repeat a problem, or the row of its parent. */

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "tools/common/cli/field.h"
+#include "tools/common/status/status_cause.h"
 
 /* The status lists the instances of a clone as "ID:NUMBER". */
 static bool
@@ -19,27 +20,14 @@ is_resource(const json_t *status, const char *id)
     return false;
 }
 
-static bool
-is_being_fenced(const json_t *status, const char *node)
-{
-    mu_field_foreach(one, status, "fencing")
-    {
-        if (mu_field_text_equals(one, "target", node) && !mu_field_text(one, "ended") &&
-            !mu_field_text_equals(one, "action", "on")) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Among the problems of a resource, only a failed operation has both a node and a time. */
 static bool
 is_failure(const json_t *status, const json_t *problem, enum mu_new_failures_scope scope)
 {
     const char *node = mu_field_text(problem, "node");
 
-    return node && is_resource(status, mu_field_text(problem, "what")) &&
-           (scope == MU_NEW_FAILURES_ALL || is_being_fenced(status, node));
+    return node && (scope == MU_NEW_FAILURES_ALL || mu_status_cause_find_fencing(status, node)) &&
+           is_resource(status, mu_field_text(problem, "what"));
 }
 
 const char *

@@ -100,11 +100,10 @@ find_resource(const struct grouping *grouping, const char *id)
     return at < grouping->resources_count ? &grouping->resources[at] : NULL;
 }
 
-/* Returns the unfinished fencing of 'node', or null. */
-static const json_t *
-find_pending_fencing(const struct grouping *grouping, const char *node)
+const json_t *
+mu_status_cause_find_fencing(const json_t *status, const char *node)
 {
-    mu_field_foreach(one, grouping->status, "fencing")
+    mu_field_foreach(one, status, "fencing")
     {
         if (mu_field_text_equals(one, "target", node) && !mu_field_text(one, "ended") &&
             !mu_field_text_equals(one, "action", "on")) {
@@ -172,7 +171,7 @@ group_failed_fencing(const struct grouping *grouping, struct problem *one)
 {
     const char *name = mu_field_text(one->json, "node");
     struct problem *cause = find_unclean(grouping, name);
-    const json_t *fencing = cause ? find_pending_fencing(grouping, name) : NULL;
+    const json_t *fencing = cause ? mu_status_cause_find_fencing(grouping->status, name) : NULL;
     bool is_complete;
 
     if (!fencing || !mu_field_text_equals(one->json, "code", "fencing") ||
@@ -197,7 +196,7 @@ group_fenced_failure(const struct grouping *grouping, struct problem *one)
 {
     const char *name = mu_field_text(one->json, "node");
     const struct problem *cause = find_unclean(grouping, name);
-    const json_t *fencing = cause ? find_pending_fencing(grouping, name) : NULL;
+    const json_t *fencing = cause ? mu_status_cause_find_fencing(grouping->status, name) : NULL;
     const char *instance = mu_field_text(fencing, "cause_resource");
 
     if (instance && mu_field_text_equals(one->json, "code", "resource") &&
@@ -223,7 +222,7 @@ group_lost_members(struct grouping *grouping)
 
         if (!name || mu_status_fold_is_remote(one->node) ||
             !mu_field_text_equals(one->json, "remedy", "clearstate") ||
-            find_pending_fencing(grouping, name)) {
+            mu_status_cause_find_fencing(grouping->status, name)) {
             continue;
         }
         first = first ? first : one;
@@ -251,8 +250,8 @@ is_clone_instance(const struct resource *resource)
     return resource->parent && mu_field_text_equals(resource->parent->json, "kind", "clone");
 }
 
-static bool
-is_under_control(const json_t *resource)
+bool
+mu_status_cause_is_controlled(const json_t *resource)
 {
     return mu_field_is_true(resource, "managed") && !mu_field_is_true(resource, "blocked") &&
            !mu_field_text(resource, "pending");
@@ -261,7 +260,7 @@ is_under_control(const json_t *resource)
 static bool
 lacks_node(const struct resource *resource)
 {
-    return is_clone_instance(resource) && is_under_control(resource->json) &&
+    return is_clone_instance(resource) && mu_status_cause_is_controlled(resource->json) &&
            mu_field_text_equals(resource->json, "state", "stopped") &&
            !mu_field_text_equals(resource->json, "target_role", "Stopped") &&
            !mu_field_is_true(resource->json, "failed");
@@ -304,7 +303,7 @@ add_affected(const struct grouping *grouping, struct problem *cause,
 static void
 explain_instance(const struct resource *resource)
 {
-    if (is_clone_instance(resource) && is_under_control(resource->json)) {
+    if (is_clone_instance(resource) && mu_status_cause_is_controlled(resource->json)) {
         mu_field_set(resource->json, "explained", json_true());
     }
 }

@@ -17,10 +17,17 @@
  * compared only with other fields of the status, to find repetitions. */
 
 #include <jansson.h>
+#include <stdbool.h>
 
 #include "base/arena.h"
 
 /* Returns a new reference to the rearranged status, or null if no problem is a cause. */
 json_t *mu_status_cause_group(const json_t *status, struct mu_arena *arena);
+
+/* Returns the unfinished fencing of 'node', or null. An unfencing is none. */
+const json_t *mu_status_cause_find_fencing(const json_t *status, const char *node);
+
+/* Returns whether an entry of "resources" is managed, and neither blocked nor in an operation. */
+bool mu_status_cause_is_controlled(const json_t *resource);
 
 #endif /* MU_TOOLS_COMMON_STATUS_CAUSE_H */

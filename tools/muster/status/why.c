@@ -25,6 +25,7 @@
 #include "tools/common/client/snapshot.h"
 #include "tools/common/preview/plan_names.h"
 #include "tools/common/status/self_fencing_text.h"
+#include "tools/common/status/status_cause.h"
 #include "tools/muster/balance/balance.h"
 #include "tools/muster/commands.h"
 #include "tools/muster/status/failure_log.h"
@@ -418,25 +419,12 @@ status_get(struct answer *answer)
     return answer->status;
 }
 
-/* Returns the cluster's fencings, oldest first, or null. */
-static const json_t *
-fencing_get(struct answer *answer)
-{
-    return json_object_get(status_get(answer), "fencing");
-}
-
 /* Returns the cause of a node's pending fencing, or null. To the scheduler, a node that is
  * being fenced has left the cluster, whatever the cause was. */
 static const char *
 pending_cause(struct answer *answer, const char *node)
 {
-    mu_field_foreach_in(one, fencing_get(answer)) {
-        if (mu_field_text_equals(one, "target", node) && !mu_field_text(one, "ended") &&
-            !mu_field_text_equals(one, "action", "on")) {
-            return mu_field_text(one, "cause");
-        }
-    }
-    return NULL;
+    return mu_field_text(mu_status_cause_find_fencing(status_get(answer), node), "cause");
 }
 
 /* Returns the cause of 'action' if it follows from a fencing whose cause the plan has wrong. */
@@ -509,7 +497,7 @@ write_actions(struct answer *answer, uint32_t instance, json_t *object)
 static json_t *
 write_fencings(struct answer *answer, const char *node, const char *id)
 {
-    const json_t *all = fencing_get(answer);
+    const json_t *all = json_object_get(status_get(answer), "fencing");
     json_t *found = json_array();
     json_t *one;
     size_t i;
