@@ -918,16 +918,19 @@ mu_safety_is_undiscoverable(const struct mu_state *state, const struct mu_state_
 }
 
 /* A ban without discovery is also the remedy for an agent that fails on a node, or that mistakes
- * the instance of another node for its own. */
+ * the instance of another node for its own. An anonymous clone has such instances in any case. */
 static bool
 is_record_credible(const struct mu_state *state, const struct mu_state_node *node,
                    const char *resource)
 {
     const struct mu_state_history *last = mu_evidence_find_last_op(state, node->id, resource);
+    const struct subject subject = {.resource = resource,
+                                    .primitive = mu_state_find_primitive(state->config, resource)};
 
     return !mu_evidence_is_failure(last) && !mu_evidence_has_exited(state, last) &&
            (strcmp(last->op.name, "monitor") != 0 || mu_evidence_may_be_promoted(state, last) ||
-            mu_hidden_is_unverified(state, last) || !mu_safety_may_run(state, resource, node));
+            mu_hidden_is_unverified(state, last) || may_run_on_many(state->config, &subject) ||
+            !mu_safety_may_run(state, resource, node));
 }
 
 bool
