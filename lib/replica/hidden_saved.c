@@ -28,10 +28,33 @@ is_saved(const struct mu_state *state, const struct mu_state_history *row, bool 
            mu_hidden_is_instance(state, row);
 }
 
+/* Returns whether the cluster stops the hidden instance as soon as it may. */
+static bool
+is_unwanted(const struct mu_state *state, uint32_t node_id, const char *resource,
+            struct mu_arena *scratch)
+{
+    return mu_hidden_has_former_name(state, resource) ||
+           mu_discovery_forbids_start(&(struct mu_params_context){
+               .config = state->config,
+               .resource = mu_state_find_primitive(state->config, resource),
+               .node = mu_state_node_status(state, node_id, scratch),
+               .now_ms = state->wall_ms});
+}
+
+static size_t
+instance_size(const struct mu_hidden_saved_instance *instance)
+{
+    return ENTRY_SIZE + strlen(instance->boot_id) + strlen(instance->resource) +
+           strlen(instance->agent.class_name) + strlen(instance->agent.provider) +
+           strlen(instance->agent.type);
+}
+
+/* Unwanted instances come first, so that a large number of wanted ones cannot displace them. */
 struct mu_hidden_saved
 mu_hidden_saved_make(const struct mu_state *state, struct mu_arena *arena, size_t size_max)
 {
     MU_VEC(struct mu_hidden_saved_instance) instances = {0};
+    MU_VEC(struct mu_hidden_saved_instance) wanted = {0};
     MU_VEC(struct mu_pair) containers = {0};
     struct mu_state_history_cursor cursor = {0};
     const struct mu_state_history *row;
@@ -54,18 +77,24 @@ mu_hidden_saved_make(const struct mu_state *state, struct mu_arena *arena, size_
     }
     while (size < size_max && (row = mu_state_next_history(state, &cursor))) {
         if (is_saved(state, row, has_limits)) {
-            const char *boot_id = mu_state_find_node(state, row->node_id)->boot_id;
-
-            size += ENTRY_SIZE + strlen(boot_id) + strlen(row->op.resource) +
-                    strlen(row->agent.class_name) + strlen(row->agent.provider) +
-                    strlen(row->agent.type);
-            *mu_vec_add(arena, &instances) = (struct mu_hidden_saved_instance){
+            const struct mu_hidden_saved_instance instance = {
                 .node_id = row->node_id,
-                .boot_id = boot_id,
+                .boot_id = mu_state_find_node(state, row->node_id)->boot_id,
                 .resource = row->op.resource,
                 .agent = row->agent,
                 .may_be_promoted = mu_evidence_may_be_promoted(state, row)};
+
+            if (is_unwanted(state, row->node_id, row->op.resource, arena)) {
+                size += instance_size(&instance);
+                *mu_vec_add(arena, &instances) = instance;
+            } else {
+                *mu_vec_add(arena, &wanted) = instance;
+            }
         }
+    }
+    for (size_t i = 0; i < wanted.count && size < size_max; i++) {
+        size += instance_size(&wanted.items[i]);
+        *mu_vec_add(arena, &instances) = wanted.items[i];
     }
     return (struct mu_hidden_saved){instances.items, (uint32_t)instances.count, containers.items,
                                     (uint32_t)containers.count};
@@ -115,8 +144,7 @@ mu_hidden_saved_visit(struct mu_archive *archive, struct mu_hidden_saved *saved)
  * only an instance that the cluster was about to stop is worth the risk. */
 static bool
 needs_probe(const struct mu_state *state, const struct mu_state_node *node,
-            const struct mu_hidden_saved_instance *instance, uint32_t primitive,
-            struct mu_arena *scratch)
+            const struct mu_hidden_saved_instance *instance, struct mu_arena *scratch)
 {
     const struct mu_config_options *options = &state->config->options;
 
@@ -127,12 +155,7 @@ needs_probe(const struct mu_state *state, const struct mu_state_node *node,
     if (mu_state_is_voter(node) && !(options->fencing_enabled && options->startup_fencing)) {
         return false;
     }
-    return mu_hidden_has_former_name(state, instance->resource) ||
-           mu_discovery_forbids_start(
-               &(struct mu_params_context){.config = state->config,
-                                           .resource = primitive,
-                                           .node = mu_state_node_status(state, node->id, scratch),
-                                           .now_ms = state->wall_ms});
+    return is_unwanted(state, node->id, instance->resource, scratch);
 }
 
 static void
@@ -144,7 +167,7 @@ instance_restore(struct mu_state *state, const struct mu_hidden_saved_instance *
     struct mu_state_history *row;
 
     if (!node || node->state == MU_NODE_STATE_DOWN || mu_remotes_was_down(node) ||
-        primitive == MU_CONFIG_NONE || !needs_probe(state, node, instance, primitive, scratch) ||
+        primitive == MU_CONFIG_NONE || !needs_probe(state, node, instance, scratch) ||
         mu_evidence_find_last_op(state, node->id, instance->resource)) {
         return;
     }
