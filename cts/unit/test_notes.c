@@ -9,6 +9,7 @@
 
 #include "daemon/api/api_private.h"
 #include "node/force.h"
+#include "replica/fence.h"
 #include "show/acl_view.h"
 #include "show/event_search.h"
 #include "show/machine.h"
@@ -281,6 +282,99 @@ START_TEST(an_attempt_that_is_replaced_at_once_is_noted_as_failed)
     fence.state = MU_FENCE_DONE;
     (void)look(3600, false);
     ck_assert_str_eq(previous_text(), "");
+}
+END_TEST
+
+static const char topology_format[] =
+    "<configuration><crm_config/><nodes/><resources>"
+    "<primitive id='a' class='stonith' type='fence_dummy'/>"
+    "<primitive id='b' class='stonith' type='fence_dummy'/>"
+    "<primitive id='c' class='stonith' type='fence_dummy'/>"
+    "</resources><constraints/><fencing-topology>"
+    "<fencing-level id='l1' target='node2' index='1' devices='%s'/>"
+    "<fencing-level id='l2' target='node2' index='2' devices='%s'/>"
+    "<fencing-level id='l3' target='node1' index='1' devices='a,b'/>"
+    "</fencing-topology></configuration>";
+
+/* 'results' has a character for each attempt: 'F' fails, and '.' succeeds. */
+static const struct {
+    const char *levels[2];
+    const char *results;
+} topologies[] = {
+    {{"a,b", "c"}, "FF."},     {{"a,b", "c"}, ".FF."},  {{"a,b", "c"}, "F.FFFF"},
+    {{"a", "b,c"}, "FF...."},  {{"a", "b,c"}, "FF.FF"}, {{"a,b", "a,c"}, ".FF.F..."},
+    {{"a", "b"}, "FF."},       {{"a,b", "c"}, "...."},
+};
+
+static void
+three_members_make(struct mu_state *real, const char *xml)
+{
+    static const char *const names[] = {"node1", "node2", "node3"};
+
+    real->members = mu_arena_new(real->arena, struct mu_state_member, 3);
+    real->members_count = 3;
+    for (uint32_t i = 0; i < 3; i++) {
+        mu_state_add_node(real, i + 1, names[i])->state = MU_NODE_STATE_ACTIVE;
+        real->members[i].node_id = i + 1;
+        real->members[i].feature_level = MU_FEATURE_LEVEL;
+    }
+    real->is_quorate = true;
+    real->view = state.view;
+    ck_assert_int_eq(
+        mu_state_set_config(real, (struct mu_span){(const unsigned char *)xml, strlen(xml)}, NULL),
+        0);
+}
+
+static unsigned
+failure_events_count(uint64_t op_id, unsigned attempt)
+{
+    json_auto_t *answer = newest_of(history, 100);
+    unsigned count = 0;
+    const json_t *one;
+    char id[32];
+    size_t i;
+
+    mu_text_format(id, sizeof(id), "f%u.%u.%d", (unsigned)op_id, attempt, (int)MU_FENCE_PAUSING);
+    json_array_foreach(json_object_get(answer, "notes"), i, one)
+    {
+        count += strcmp(text_of(one, "id"), id) == 0;
+    }
+    return count;
+}
+
+START_TEST(exactly_the_failed_attempts_of_a_topology_are_noted_as_failed)
+{
+    const struct mu_state_action reboot = {.kind = MU_ACTION_FENCE, .task = MU_TASK_FENCE_REBOOT};
+    const char *results = topologies[_i].results;
+    struct mu_arena arenas[3];
+    static struct mu_state real;
+    struct mu_apply apply = {.state = &real, .scratch = &arenas[2]};
+    uint64_t op_id;
+
+    for (unsigned i = 0; i < 3; i++) {
+        mu_arena_init(&arenas[i], 1 << 26);
+    }
+    mu_state_init(&real, &arenas[0], &arenas[1]);
+    three_members_make(&real, mu_text_make(apply.scratch, topology_format,
+                                           topologies[_i].levels[0], topologies[_i].levels[1]));
+    sight.state = &real;
+    op_id = mu_fence_begin(&apply, 2, &reboot, MU_PLAN_NONE);
+    (void)look(2000, false);
+    for (unsigned i = 0; results[i]; i++) {
+        ck_assert_int_eq(mu_state_get_fence(&real, op_id)->state, MU_FENCE_RUNNING);
+        mu_fence_result(&apply, &(struct mu_body_result){.op_id = op_id,
+                                                         .attempt = i + 1,
+                                                         .result.end = MU_OP_END_EXITED,
+                                                         .result.rc = results[i] != '.'});
+        (void)look(2100 + i, false);
+    }
+    ck_assert_int_ne(mu_state_get_fence(&real, op_id)->state, MU_FENCE_RUNNING);
+    for (unsigned i = 0; results[i]; i++) {
+        ck_assert_msg(failure_events_count(op_id, i + 1) == (results[i] != '.'), "attempt %u", i + 1);
+    }
+    for (unsigned i = 0; i < 3; i++) {
+        mu_arena_done(&arenas[i]);
+    }
 }
 END_TEST
 
@@ -984,6 +1078,8 @@ main(void)
     tcase_add_loop_test(all, repeated_membership_changes_are_reported_until_they_end, 0, 5);
     tcase_add_test(all, a_lease_confirms_no_power_off);
     tcase_add_test(all, an_attempt_that_is_replaced_at_once_is_noted_as_failed);
+    tcase_add_loop_test(all, exactly_the_failed_attempts_of_a_topology_are_noted_as_failed, 0,
+                        sizeof(topologies) / sizeof(topologies[0]));
     suite_add_tcase(suite, all);
     srunner_run_all(runner, CK_ENV);
     failed = srunner_ntests_failed(runner);

@@ -1379,6 +1379,7 @@ mu_fence_describe(const struct mu_state *state,
             : state->config->options.fencing_timeout_ms);
     ret_attempt->delay_ms =
         fence->attempt > 1 ? 0 : mu_fence_first_delay_ms(state, fence, step->device, arena);
+    ret_attempt->opens_level = fence->step == 0 || step[-1].level != step->level;
     ret_attempt->is_return = step->may_fail;
     ret_attempt->answer_ms = ret_attempt->timeout_ms;
     if (strcmp(step->action, "reboot") == 0) {

@@ -126,6 +126,7 @@ struct mu_fence_attempt {
     int64_t delay_ms;
     int64_t answer_ms;     /* How long the executor may take: an agent that
                               cannot reboot gets the time of an "off". */
+    bool opens_level;      /* The first device of its level. */
     bool is_return;        /* "on" after all devices were off. */
     bool is_lease;         /* The lease step (fence_lease.h): no agent is run, and
                               'device' can be MU_CONFIG_NONE. */

@@ -7,6 +7,7 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "model/lease.h"
+#include "replica/fence.h"
 
 /* If several devices must all succeed, a success is also followed by another attempt. */
 static bool
@@ -17,10 +18,21 @@ may_need_several_devices(const struct mu_config *config, const struct mu_state_f
             MU_ANY(level, config->levels, config->levels_count, level->devices_count > 1));
 }
 
+/* Only a failure leads to a later level. */
+static bool
+has_left_level(const struct mu_state *state, const struct mu_state_fence *fence,
+               struct mu_arena *scratch)
+{
+    struct mu_fence_attempt current;
+
+    return fence->step > 0 && mu_fence_describe(state, fence, scratch, &current) &&
+           current.opens_level;
+}
+
 bool
-mu_fence_event_find_failure(const struct mu_config *config, const struct mu_state_fence *fence,
+mu_fence_event_find_failure(const struct mu_state *state, const struct mu_state_fence *fence,
                             struct mu_fence_event_seen seen, uint32_t attempt,
-                            struct mu_state_fence *ret_failed)
+                            struct mu_arena *scratch, struct mu_state_fence *ret_failed)
 {
     const bool is_previous = attempt + 1 == fence->attempt && fence->state != MU_FENCE_PAUSING;
     const bool is_same_device = is_previous && fence->tries > 0;
@@ -28,7 +40,8 @@ mu_fence_event_find_failure(const struct mu_config *config, const struct mu_stat
     /* A node that has missed whole rounds gets their events from a peer, with the right times. */
     if (!*fence->reason || fence->failure.code == MU_FAILURE_NO_QUORUM ||
         fence->rounds > seen.rounds + 1 || (attempt == seen.attempt && !seen.is_running) ||
-        (!is_same_device && may_need_several_devices(config, fence))) {
+        (!is_same_device && may_need_several_devices(state->config, fence) &&
+         !(is_previous && has_left_level(state, fence, scratch)))) {
         return false;
     }
     *ret_failed = (struct mu_state_fence){

@@ -510,7 +510,7 @@ note_failed_attempts(struct pass *pass, const struct mu_state_fence *fence, cons
         struct mu_state_fence failed;
         char text[512];
 
-        if (mu_fence_event_find_failure(pass->state->config, fence, seen, i, &failed)) {
+        if (mu_fence_event_find_failure(pass->state, fence, seen, i, pass->arena, &failed)) {
             const struct link link = fence_link_make(about.cause, &failed);
 
             mu_fence_event_describe(&failed, target, false, text, sizeof(text));
