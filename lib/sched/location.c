@@ -848,13 +848,14 @@ ban(struct mu_sched *sched, struct mu_sched_resource *resource,
                                  .numbers = {demand->is_granted ? 1 : 0}});
 }
 
-/* The plan takes a running demotion for done, but a node is fenced only for a role that has been
- * reached. */
-static bool
-is_role_anticipated(const struct mu_sched_resource *resource, enum mu_role role)
+/* The plan takes a running demotion for done, but the instance is promoted until it has ended. */
+static enum mu_role
+reached_role(const struct mu_sched_resource *resource)
 {
-    return role == MU_ROLE_UNPROMOTED && resource->pending_task &&
-           mu_action_verb_of(resource->pending_task) == MU_VERB_DEMOTE;
+    return resource->role == MU_ROLE_UNPROMOTED && resource->pending_task &&
+                   mu_action_verb_of(resource->pending_task) == MU_VERB_DEMOTE
+               ? MU_ROLE_PROMOTED
+               : resource->role;
 }
 
 static void
@@ -862,7 +863,7 @@ loss_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
            const struct demand *demand)
 {
     bool is_role =
-        demand->role == MU_ROLE_UNKNOWN || demand->role == resource->role;
+        demand->role == MU_ROLE_UNKNOWN || demand->role == reached_role(resource);
 
     switch (demand->policy) {
     case MU_LOSS_STOP:
@@ -875,7 +876,7 @@ loss_apply(struct mu_sched *sched, struct mu_sched_resource *resource,
         }
         break;
     case MU_LOSS_FENCE:
-        if (!is_role || is_role_anticipated(resource, demand->role)) {
+        if (!is_role) {
             break;
         }
         ban(sched, resource, demand);
