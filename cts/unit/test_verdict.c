@@ -242,6 +242,11 @@ START_TEST(a_retry_is_reported_but_is_no_tolerance)
     outcome = mu_audit_lose(&arena, mu_audit_make(&arena, snapshot), &(uint32_t){0}, 1);
     ck_assert_ptr_nonnull(strstr(outcome->losses[0].text, "the cluster retries it on n2"));
 
+    cluster(3, POWER DUMMY("web", BACKOFF) DUMMY("wiki", ""),
+            HOME BAN("web", "n3") BAN("wiki", "n2") BAN("wiki", "n3"));
+    start_fail(1);
+    assert_refused("wiki is not recovered if n1 fails");
+
     cluster(3, POWER DUMMY("web", BACKOFF), HOME BAN("web", "n3"));
     snapshot->now_ms = 1000000;
     standby_mark((struct mu_failure_mark){

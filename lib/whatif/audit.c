@@ -1189,6 +1189,40 @@ losses_seal(struct trial *trial)
     outcome->losses_count = (uint32_t)trial->losses.count;
 }
 
+/* After a failed drill, a retry is expected to fail. */
+static const char *
+useful_retry_node_find(struct trial *trial, const char *part)
+{
+    return failed_drill_node(trial, part)
+               ? NULL
+               : retry_node_find(trial, mu_config_find_resource(trial->audit->snapshot->config, part));
+}
+
+/* Names a service that no retry brings back, if there is one. */
+static const char *
+losses_describe(struct trial *trial, const char *event)
+{
+    const struct mu_audit_outcome *outcome = trial->outcome;
+    const char *retry = NULL;
+
+    for (uint32_t i = 0; i < outcome->losses_count && outcome->losses[i].level == MU_AUDIT_LOST; i++) {
+        const struct mu_audit_loss *loss = &outcome->losses[i];
+        const char *node;
+
+        if (i > 0 && strcmp(loss->service, loss[-1].service) == 0) {
+            continue;
+        }
+        node = useful_retry_node_find(trial, loss->part);
+        if (!node) {
+            return mu_text_make(trial->arena, "%s is not recovered if %s", loss->part, event);
+        }
+        retry = retry ? retry
+                      : mu_text_make(trial->arena, "if %s, %s is down until a retry on %s succeeds",
+                                     event, loss->part, node);
+    }
+    return retry;
+}
+
 static const struct mu_audit_outcome *
 trial_run(struct mu_arena *arena, const struct mu_audit *audit,
           struct mu_audit_event event, const uint32_t *lost, uint32_t count)
@@ -1226,18 +1260,9 @@ trial_run(struct mu_arena *arena, const struct mu_audit *audit,
         outcome->cause = "planning is suspended";
     }
     if (count > 0 && !outcome->cause && outcome->level == MU_AUDIT_LOST) {
-        const char *part = outcome->losses[0].part;
-        const char *event_text = mu_text_make(arena, "%s %s", lost_names_format(&trial, count),
-                                              count == 1 ? "fails" : "fail");
-        const char *retry_node = /* After a failed drill, a retry is expected to fail. */
-            failed_drill_node(&trial, part)
-                ? NULL
-                : retry_node_find(&trial, mu_config_find_resource(audit->snapshot->config, part));
-
-        outcome->cause =
-            retry_node ? mu_text_make(arena, "if %s, %s is down until a retry on %s succeeds",
-                                      event_text, part, retry_node)
-                       : mu_text_make(arena, "%s is not recovered if %s", part, event_text);
+        outcome->cause = losses_describe(
+            &trial, mu_text_make(arena, "%s %s", lost_names_format(&trial, count),
+                                 count == 1 ? "fails" : "fail"));
         for (uint32_t i = 0; i < outcome->losses_count; i++) {
             const char *node = failed_drill_node(&trial, outcome->losses[i].part);
 
