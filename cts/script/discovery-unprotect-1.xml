@@ -2,7 +2,6 @@
   <crm_config>
     <cluster_property_set id="options">
       <nvpair id="options-self-fencing" name="self-fencing" value="false"/>
-      <nvpair id="m" name="maintenance-mode" value="true"/>
     </cluster_property_set>
   </crm_config>
   <nodes/>
@@ -12,7 +11,11 @@
         <nvpair id="fp-pcmk_host_list" name="pcmk_host_list" value="n1 n2 n3 r1 r2"/>
       </instance_attributes>
     </primitive>
-    <primitive id="db" class="ocf" provider="sim" type="Work"/>
+    <primitive id="db" class="ocf" provider="sim" type="Work">
+      <meta_attributes id="db-meta">
+        <nvpair id="db-maintenance" name="maintenance" value="true"/>
+      </meta_attributes>
+    </primitive>
     <primitive id="s0" class="ocf" provider="sim" type="Work"/>
   </resources>
   <constraints>

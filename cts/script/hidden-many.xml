@@ -72,8 +72,14 @@
         </meta_attributes>
       </primitive>
     </clone>
+    <primitive id="web-single" class="ocf" provider="sim" type="Work">
+      <meta_attributes id="single-meta">
+        <nvpair id="single-role" name="target-role" value="Started"/>
+      </meta_attributes>
+    </primitive>
   </resources>
   <constraints>
+    <rsc_location id="single-home" rsc="web-single" node="n7" score="100" resource-discovery="never"/>
     <rsc_location id="web-home" rsc="webs" node="n7" score="100"/>
     <rsc_location id="l1" rsc="c" node="n1" score="0" resource-discovery="never"/>
     <rsc_location id="l2" rsc="c" node="n2" score="0" resource-discovery="never"/>

@@ -637,7 +637,7 @@ is_kept_empty(struct mu_core *core)
     return state->locks_count == 0 && state->tickets_count == 0 && state->removed_count == 0 &&
            state->remotes_count == 0 && down_list(state, ids) == 0 && superseded_index(core) == 0 &&
            !MU_ANY(node, state->nodes, state->nodes_count, mu_machine_id_is_lost(node)) &&
-           !mu_hidden_saved_is_needed(state, &core->storage.hidden, &core->scratch);
+           !mu_hidden_saved_is_needed(state, &core->storage.hidden);
 }
 
 /* Tickets come first: without one a site stays down until somebody grants it
@@ -683,7 +683,7 @@ kept_encode(struct mu_core *core)
     state.removed_count = removed.count;
     size = mu_body_encode(&core->scratch, mu_state_visit_kept, &state).size +
            mu_remotes_saved_size(&kept->remotes) + kept->lost.count * sizeof(*kept->lost.items);
-    if (mu_hidden_saved_is_needed(&core->state, &core->storage.hidden, &core->scratch) &&
+    if (mu_hidden_saved_is_needed(&core->state, &core->storage.hidden) &&
         size < KEPT_SIZE_MAX) {
         kept->hidden = mu_hidden_saved_make(&core->state, &core->scratch, KEPT_SIZE_MAX - size);
         size += mu_body_encode(&core->scratch, mu_hidden_saved_visit, &kept->hidden).size;

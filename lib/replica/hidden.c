@@ -26,6 +26,16 @@ mu_hidden_has_former_name(const struct mu_state *state, const char *id)
 }
 
 bool
+mu_hidden_is_one_of_many(const struct mu_state *state, const char *id)
+{
+    const uint32_t primitive = mu_config_find_primitive(state->config, id);
+
+    return mu_lookup_clone(state->config, primitive) != MU_CONFIG_NONE &&
+           mu_lookup_clone_max(state->config, primitive, state->wall_ms) != 1 &&
+           !mu_hidden_has_former_name(state, id);
+}
+
+bool
 mu_hidden_is_instance(const struct mu_state *state, const struct mu_state_history *last)
 {
     const char *id = last->op.resource;

@@ -17,6 +17,9 @@
  * lacks one although that is unique. */
 bool mu_hidden_has_former_name(const struct mu_state *state, const char *id);
 
+/* Returns whether 'id' is the history of an anonymous clone that may have several instances. */
+bool mu_hidden_is_one_of_many(const struct mu_state *state, const char *id);
+
 /* Returns whether 'last', a row of MU_SLOT_LAST, shows a hidden instance. */
 bool mu_hidden_is_instance(const struct mu_state *state, const struct mu_state_history *last);
 

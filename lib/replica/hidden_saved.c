@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "model/discovery.h"
 #include "model/params.h"
 #include "replica/evidence.h"
@@ -13,6 +14,8 @@
 
 /* The stored size of an entry without its strings. */
 enum { ENTRY_SIZE = 6 * sizeof(uint64_t) };
+
+enum { RANKS_COUNT = 4 };
 
 /* 'has_limits' saves a search of all location constraints for each active instance. */
 static bool
@@ -49,12 +52,31 @@ instance_size(const struct mu_hidden_saved_instance *instance)
            strlen(instance->agent.type);
 }
 
-/* Unwanted instances come first, so that a large number of wanted ones cannot displace them. */
+/* Returns the rank of an instance in a list that cannot hold all. A forgotten instance starts a
+ * second time if it must be the only one, and otherwise only keeps running. */
+static unsigned
+rank_of(const struct mu_state *state, const struct mu_hidden_saved_instance *instance,
+        struct mu_arena *scratch)
+{
+    const bool is_harmless =
+        !instance->may_be_promoted && mu_hidden_is_one_of_many(state, instance->resource);
+
+    return (is_harmless ? 2U : 0U) +
+           (is_unwanted(state, instance->node_id, instance->resource, scratch) ? 0U : 1U);
+}
+
+static const char *
+former_container_of(const struct mu_state_node *node)
+{
+    return node->remote.kind == MU_REMOTE_KIND_GUEST
+               ? mu_state_get_attribute(node, MU_STATUS_FORMER_CONTAINER)
+               : NULL;
+}
+
 struct mu_hidden_saved
 mu_hidden_saved_make(const struct mu_state *state, struct mu_arena *arena, size_t size_max)
 {
-    MU_VEC(struct mu_hidden_saved_instance) instances = {0};
-    MU_VEC(struct mu_hidden_saved_instance) wanted = {0};
+    MU_VEC(struct mu_hidden_saved_instance) ranked[RANKS_COUNT] = {0}, instances = {0};
     MU_VEC(struct mu_pair) containers = {0};
     struct mu_state_history_cursor cursor = {0};
     const struct mu_state_history *row;
@@ -66,16 +88,14 @@ mu_hidden_saved_make(const struct mu_state *state, struct mu_arena *arena, size_
     }
     for (uint32_t i = 0; i < state->nodes_count && size < size_max; i++) {
         const struct mu_state_node *node = &state->nodes[i];
-        const char *former = node->remote.kind == MU_REMOTE_KIND_GUEST
-                                 ? mu_state_get_attribute(node, MU_STATUS_FORMER_CONTAINER)
-                                 : NULL;
+        const char *former = former_container_of(node);
 
         if (former) {
             size += ENTRY_SIZE + strlen(node->name) + strlen(former);
             *mu_vec_add(arena, &containers) = (struct mu_pair){node->name, former};
         }
     }
-    while (size < size_max && (row = mu_state_next_history(state, &cursor))) {
+    while ((row = mu_state_next_history(state, &cursor))) {
         if (is_saved(state, row, has_limits)) {
             const struct mu_hidden_saved_instance instance = {
                 .node_id = row->node_id,
@@ -83,21 +103,34 @@ mu_hidden_saved_make(const struct mu_state *state, struct mu_arena *arena, size_
                 .resource = row->op.resource,
                 .agent = row->agent,
                 .may_be_promoted = mu_evidence_may_be_promoted(state, row)};
+            const unsigned rank = rank_of(state, &instance, arena);
 
-            if (is_unwanted(state, row->node_id, row->op.resource, arena)) {
-                size += instance_size(&instance);
-                *mu_vec_add(arena, &instances) = instance;
-            } else {
-                *mu_vec_add(arena, &wanted) = instance;
-            }
+            *mu_vec_add(arena, &ranked[rank]) = instance;
         }
     }
-    for (size_t i = 0; i < wanted.count && size < size_max; i++) {
-        size += instance_size(&wanted.items[i]);
-        *mu_vec_add(arena, &instances) = wanted.items[i];
+    for (unsigned rank = 0; rank < RANKS_COUNT; rank++) {
+        for (size_t i = 0; i < ranked[rank].count && size < size_max; i++) {
+            size += instance_size(&ranked[rank].items[i]);
+            *mu_vec_add(arena, &instances) = ranked[rank].items[i];
+        }
     }
     return (struct mu_hidden_saved){instances.items, (uint32_t)instances.count, containers.items,
                                     (uint32_t)containers.count};
+}
+
+static bool
+has_any(const struct mu_state *state)
+{
+    const bool has_limits = state->config && mu_discovery_has_limits(state->config);
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
+
+    while ((row = mu_state_next_history(state, &cursor))) {
+        if (is_saved(state, row, has_limits)) {
+            return true;
+        }
+    }
+    return MU_ANY(node, state->nodes, state->nodes_count, former_container_of(node));
 }
 
 bool
@@ -107,16 +140,13 @@ mu_hidden_saved_is_empty(const struct mu_hidden_saved *saved)
 }
 
 bool
-mu_hidden_saved_is_needed(const struct mu_state *state, struct mu_hidden_saved_cache *cache,
-                          struct mu_arena *scratch)
+mu_hidden_saved_is_needed(const struct mu_state *state, struct mu_hidden_saved_cache *cache)
 {
     const uint64_t stamp = state->view + state->config_index + state->plan_number;
 
     if (stamp != cache->stamp) {
-        const struct mu_hidden_saved first = mu_hidden_saved_make(state, scratch, 1);
-
         cache->stamp = stamp;
-        cache->is_needed = !mu_hidden_saved_is_empty(&first);
+        cache->is_needed = mu_state_level(state) >= MU_FEATURE_HIDDEN && has_any(state);
     }
     return cache->is_needed;
 }

@@ -33,8 +33,7 @@ struct mu_hidden_saved_cache {
 
 /* Returns whether 'state' had anything to save at its last view, configuration or plan. A search of
  * the whole history would be too slow for every step. */
-bool mu_hidden_saved_is_needed(const struct mu_state *state, struct mu_hidden_saved_cache *cache,
-                               struct mu_arena *scratch);
+bool mu_hidden_saved_is_needed(const struct mu_state *state, struct mu_hidden_saved_cache *cache);
 
 /* Returns on 'arena' as much as fits into about 'size_max' bytes. It borrows from 'state'. */
 struct mu_hidden_saved mu_hidden_saved_make(const struct mu_state *state, struct mu_arena *arena,

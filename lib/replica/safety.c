@@ -885,11 +885,12 @@ mu_safety_awaits_voter(const struct mu_state *state, const char *resource)
 }
 
 /* This is how "muster unprotect" makes the cluster forget a service that keeps running. No node can
- * start a second instance of it. */
+ * start a second instance of it. The cluster's maintenance mode says nothing about one resource. */
 static bool
-is_given_up(const struct mu_state *state, const char *resource, uint32_t primitive)
+is_given_up(const struct mu_state *state, uint32_t primitive)
 {
-    return !mu_safety_is_managed(state, resource) &&
+    return (!mu_value_bool(meta_of(state, primitive, "is-managed"), true) ||
+            mu_value_bool(meta_of(state, primitive, "maintenance"), false)) &&
            MU_ALL(node, state->nodes, state->nodes_count,
                   mu_discovery_is_banned(state->config, primitive, node->name));
 }
@@ -914,7 +915,7 @@ mu_safety_is_undiscoverable(const struct mu_state *state, const struct mu_state_
     at.node = mu_state_node_status(state, node->id, &arena);
     is_forbidden = mu_discovery_forbids_probe(&at);
     mu_arena_done(&arena);
-    return is_forbidden && !is_given_up(state, resource, at.resource);
+    return is_forbidden && !is_given_up(state, at.resource);
 }
 
 /* A ban without discovery is also the remedy for an agent that fails on a node, or that mistakes
@@ -924,12 +925,10 @@ is_record_credible(const struct mu_state *state, const struct mu_state_node *nod
                    const char *resource)
 {
     const struct mu_state_history *last = mu_evidence_find_last_op(state, node->id, resource);
-    const struct subject subject = {.resource = resource,
-                                    .primitive = mu_state_find_primitive(state->config, resource)};
 
     return !mu_evidence_is_failure(last) && !mu_evidence_has_exited(state, last) &&
            (strcmp(last->op.name, "monitor") != 0 || mu_evidence_may_be_promoted(state, last) ||
-            mu_hidden_is_unverified(state, last) || may_run_on_many(state->config, &subject) ||
+            mu_hidden_is_unverified(state, last) || mu_hidden_is_one_of_many(state, resource) ||
             !mu_safety_may_run(state, resource, node));
 }
 
