@@ -42,6 +42,7 @@ static bool order_check(struct look *look);
 static bool comes_before(const struct look *look, uint32_t first,
                          uint32_t then);
 static void twice_check(struct look *look);
+static void monitored_roles_check(struct look *look);
 static void starts_check(struct look *look, uint32_t start);
 static void promotes_check(struct look *look, uint32_t promote);
 static bool is_same(const struct mu_plan_placement *place,
@@ -111,6 +112,9 @@ plan_check(struct look *look, const struct mu_snapshot *snapshot, unsigned flags
     }
     if (order_check(look)) {
         twice_check(look);
+        if (!(flags & MU_SCHED_BARE)) { /* The bare plan has this fault, as Pacemaker's does. */
+            monitored_roles_check(look);
+        }
     }
     return look->found->length == length;
 }
@@ -479,6 +483,34 @@ comes_before(const struct look *look, uint32_t first, uint32_t then)
     const uint64_t *row = &look->before[(size_t)then * look->row_size];
 
     return (row[first / 64] >> (first % 64)) & 1;
+}
+
+static bool
+is_planned_before(const struct look *look, enum mu_task task, uint32_t then)
+{
+    const struct mu_action *actions = look->plan->actions;
+
+    return MU_ANY(one, actions, look->plan->actions_count,
+                  one->kind == MU_ACTION_RESOURCE && one->task == task &&
+                      one->node == actions[then].node &&
+                      strcmp(one->op.resource, actions[then].op.resource) == 0 &&
+                      comes_before(look, (uint32_t)(one - actions), then));
+}
+
+/* The monitor of the promoted role fails on an instance that has only been started. */
+static void
+monitored_roles_check(struct look *look)
+{
+    for (uint32_t i = 0; i < look->plan->actions_count; i++) {
+        const struct mu_action *action = &look->plan->actions[i];
+
+        if (action->task == MU_TASK_MONITOR && action->expected_rc == MU_RC_PROMOTED &&
+            is_planned_before(look, MU_TASK_START, i) &&
+            !is_planned_before(look, MU_TASK_PROMOTE, i)) {
+            mu_text_buffer_add(look->found, "role: %s follows no promotion\n",
+                               action_text(look->arena, look->snapshot, action));
+        }
+    }
 }
 
 static void

@@ -1310,6 +1310,27 @@ is_role_change(const struct mu_sched_action *action)
              action->resource->is_failed));
 }
 
+/* An ordering that restarts a promoted instance implies its demotion, but not its promotion.
+ * Pacemaker leaves that to the next plan, and so runs the monitor of the promoted role too early. */
+static void
+promotions_restore(struct mu_sched *sched)
+{
+    for (size_t i = 0; i < sched->actions.count; i++) {
+        struct mu_sched_action *demote = sched->actions.items[i];
+        struct mu_sched_action *promote =
+            is_planned(demote, MU_VERB_DEMOTE) && demote->resource->next_role == MU_ROLE_PROMOTED
+                ? mu_action_find(demote->resource, mu_key(MU_VERB_PROMOTE), demote->resource->assigned)
+                : NULL;
+
+        if (promote && mu_action_has(promote, MU_FLAG_OPTIONAL)) {
+            mu_action_require(promote);
+            mu_explain_set_cause(sched, promote, "it was promoted before, and keeps that role");
+            propagate_from(sched, promote);
+        }
+    }
+    queue_drain(sched);
+}
+
 /* A start that is blocked would imply the promotion of a promoted instance in every plan. */
 static void
 repeated_promotions_drop(struct mu_sched *sched)
@@ -1345,6 +1366,9 @@ mu_propagate_run(struct mu_sched *sched)
     everything_update(sched);
     sched->is_blocking_only = false;
     everything_update(sched);
+    if (!(sched->flags & MU_SCHED_BARE)) {
+        promotions_restore(sched);
+    }
     while (promotions_withhold(sched)) {
         queue_drain(sched);
     }
