@@ -388,6 +388,9 @@ class TextTest(OnFile):
             self.assertNotIn("conflict: ", self.load(line))
         self.load(f"primitive c {DUMMY} {MONITOR}\ncolocation next inf: c b")
         self.assertIn('"apart" cannot be obeyed', self.load("colocation apart -inf: a c"))
+        self.good("configure", "delete", "apart")
+        self.load(f"primitive d {DUMMY} {MONITOR}\nprimitive e {DUMMY} {MONITOR}\ngroup both d e")
+        self.assertIn('"split" cannot be obeyed', self.load("colocation split -inf: d e"))
 
     @needs_agents
     def test_commands_warn_as_loading_does(self):

@@ -45,6 +45,7 @@ enum {
     UNPROBED,
     CROWDED,
     ATTRACTED,
+    TRIANGLE,
     PLANS_MAX = 16
 };
 
@@ -62,6 +63,9 @@ static const struct {
                  WITH("web", "db", "INFINITY")},
     [ATTRACTED] = {PRIMITIVE("db", CPU("db", "1") META("db", "priority", "1")) PRIMITIVE("web", ""),
                    "<rsc_location id='l' rsc='web' node='n2' score='INFINITY'/>"},
+    [TRIANGLE] = {PRIMITIVE("a", "") PRIMITIVE("b", "") PRIMITIVE("c", ""),
+                  WITH("a", "b", "INFINITY") WITH("b", "c", "INFINITY")
+                      WITH("c", "a", "-INFINITY")},
     [CONTRADICTION] = {PRIMITIVE("db", CPU("db", "3")) PRIMITIVE("web", ""),
                        WITH("web", "db", "INFINITY") WITH("db", "web", "INFINITY")},
     [CAPACITY] = {PRIMITIVE("db", CPU("db", "2"))
@@ -148,6 +152,17 @@ START_TEST(a_restraint_is_predicted_and_reported)
 
     ck_assert(mu_text_equal_or_null(predicted, plan->oscillation));
     ck_assert(is_reported == (_i <= CAPACITY));
+}
+END_TEST
+
+START_TEST(only_a_violated_colocation_is_reported)
+{
+    const struct mu_plan *plan =
+        mu_annotate_plan(&arena, settle(cluster_make(_i ? TRIANGLE : CROWDED, false), false), 0);
+
+    ck_assert_int_eq(
+        MU_ANY(one, plan->warnings, plan->warnings_count, strstr(*one, "colocations conflict")),
+        _i);
 }
 END_TEST
 
@@ -294,6 +309,7 @@ main(void)
     tcase_add_loop_test(tcase, a_restraint_prevents_no_evacuation, 0, SHAPES);
     tcase_add_loop_test(tcase, a_prerequisite_moves_after_its_restless_dependent_has_stopped, 0,
                         GUEST);
+    tcase_add_loop_test(tcase, only_a_violated_colocation_is_reported, 0, 2);
     tcase_add_test(tcase, futile_restarts_become_rarer_until_one_succeeds);
     tcase_add_loop_test(tcase, a_new_cause_ends_a_delay, 0, CAUSES);
     tcase_add_test(tcase, an_interrupted_migration_to_an_unprobed_node_continues);

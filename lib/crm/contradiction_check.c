@@ -7,6 +7,8 @@
 #include "base/limits.h"
 #include "base/text.h"
 #include "base/union_find.h"
+#include "base/value.h"
+#include "model/lookup.h"
 
 static bool
 is_mandatory_colocation(const struct mu_config_colocation *one)
@@ -68,6 +70,14 @@ chains_check(const struct mu_config *config, struct mu_report *report)
 {
     uint32_t *links = mu_union_find_new(report->arena, config->resources_count);
 
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        const uint32_t parent = config->resources[i].parent;
+
+        if (parent != MU_CONFIG_NONE && is_single(config, i) &&
+            mu_value_bool(mu_lookup_meta(config, parent, 0, "collocated"), true)) {
+            mu_union_find_join(links, i, parent);
+        }
+    }
     for (uint32_t i = 0; i < config->colocations_count; i++) {
         const struct mu_config_colocation *one = &config->colocations[i];
 
@@ -83,7 +93,7 @@ chains_check(const struct mu_config *config, struct mu_report *report)
             mu_union_find_get(links, one->dependent) == mu_union_find_get(links, one->primary)) {
             mu_report_warning(
                 report, NULL, one->id,
-                "constraint \"%.80s\" cannot be obeyed: it keeps \"%.80s\" and \"%.80s\" apart, but a chain of other colocations keeps them on the same node; remove one of these constraints",
+                "constraint \"%.80s\" cannot be obeyed: it keeps \"%.80s\" and \"%.80s\" apart, but a group or a chain of other colocations keeps them on the same node; remove one of these constraints",
                 one->id, config->resources[one->dependent].id, config->resources[one->primary].id);
         }
     }

@@ -165,6 +165,9 @@ mu_bare_plan(struct mu_sched *sched)
         return mu_result_make(sched);
     }
     actions_make(sched);
+    if (!(sched->flags & MU_SCHED_BARE)) {
+        mu_colocate_warn_of_conflicts(sched);
+    }
     mu_retry_run(sched);
     mu_remote_order_add_orderings(sched);
     mu_fence_run(sched);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/colocate.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
@@ -115,12 +116,31 @@ mu_colocate_add(struct mu_sched *sched, const struct mu_colocation *colocation)
     }
 }
 
+/* Returns the group that keeps 'resource' on one node with its other members, or null. */
+static const struct mu_sched_resource *
+binding_group_of(const struct mu_sched_resource *resource)
+{
+    const struct mu_sched_resource *group =
+        resource->kind == MU_RESOURCE_GROUP ? resource : resource->parent;
+
+    return group && group->kind == MU_RESOURCE_GROUP && !group->traits->is_uncolocated ? group : NULL;
+}
+
 static void
 pair_read(struct mu_sched *sched, const struct mu_config_colocation *config,
           struct mu_colocation *pair)
 {
     if (!pair->dependent || !pair->primary || pair->score == 0 ||
         pair->dependent == pair->primary) {
+        return;
+    }
+    /* Pacemaker splits the group, which separates a service from its files. */
+    if (pair->score < 0 && !(sched->flags & MU_SCHED_BARE) && binding_group_of(pair->dependent) &&
+        binding_group_of(pair->dependent) == binding_group_of(pair->primary)) {
+        mu_explain_warn(sched, mu_text_make(sched->arena,
+                                            "constraint \"%s\" is ignored, because the members of "
+                                            "group \"%s\" run on the same node; remove the constraint",
+                                            config->id, binding_group_of(pair->dependent)->id));
         return;
     }
     pair->id = config->id;
@@ -812,5 +832,42 @@ mu_colocate_group(struct mu_sched *sched, struct mu_sched_resource *group)
                                    .score = MU_SCORE_INFINITY,
                                    .has_influence = member->traits->is_critical,
                                });
+    }
+}
+
+/* Returns the node on which the cluster will run a primitive, or the head of a group; or none. */
+static uint32_t
+chosen_node_of(struct mu_sched_resource *resource)
+{
+    if (resource->kind == MU_RESOURCE_GROUP && resource->children_count > 0) {
+        resource = resource->children[0];
+    }
+    return resource->kind == MU_RESOURCE_PRIMITIVE && resource->is_managed &&
+                   resource->next_role > MU_ROLE_STOPPED && !mu_state_clone_of(resource)
+               ? resource->assigned
+               : MU_STATE_NONE;
+}
+
+void
+mu_colocate_warn_of_conflicts(struct mu_sched *sched)
+{
+    for (size_t i = 0; i < sched->colocations.count; i++) {
+        const struct mu_colocation *one = sched->colocations.items[i];
+        const uint32_t dependent = chosen_node_of(one->dependent);
+        const uint32_t primary = chosen_node_of(one->primary);
+
+        if (abs(one->score) >= MU_SCORE_INFINITY && dependent != MU_STATE_NONE &&
+            primary != MU_STATE_NONE && !one->attribute &&
+            one->dependent_role == MU_ROLE_UNKNOWN && one->primary_role == MU_ROLE_UNKNOWN &&
+            (dependent == primary) != (one->score > 0)) {
+            mu_explain_warn(
+                sched, mu_text_make(sched->arena,
+                                    "resources \"%s\" and \"%s\" are placed on %s in spite of \"%s\", "
+                                    "because colocations conflict; run \"muster configure verify\"",
+                                    one->dependent->id, one->primary->id,
+                                    dependent == primary ? "the same node" : "different nodes",
+                                    one->id));
+            return;
+        }
     }
 }

@@ -87,4 +87,7 @@ void mu_colocate_add(struct mu_sched *sched, const struct mu_colocation *colocat
 /* Adds the colocations that hold a group together. */
 void mu_colocate_group(struct mu_sched *sched, struct mu_sched_resource *group);
 
+/* Call it after the placement. Adds a warning if that violates a mandatory colocation. */
+void mu_colocate_warn_of_conflicts(struct mu_sched *sched);
+
 #endif /* MU_SCHED_COLOCATE_H */
