@@ -130,6 +130,19 @@ class Override(LabTest):
         self.assertIn("move failed", done.stderr)
         self.assertEqual(done.returncode, 1)
 
+    def test_a_group_needs_all_members_that_are_not_disabled(self):
+        self.define("a", "c")
+        self.define("b", more="params state=/run/missing/b")
+        self.good("configure", "group", "g", "a", "b", "c", "--wait")
+        self.assertIn('member "b" is not running', self.refused("resource", "move", "g", self.other("a")))
+        done = self.tool("resource", "move", "g", self.other("a"), "--format", "json")
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stdout, '"moved": ?false')
+        self.good("resource", "meta", "b", "set", "target-role", "Stopped")
+        self.good("resource", "cleanup", "--wait")
+        self.assertIn("g moved to", self.said("resource", "move", "g", self.other("a")))
+        self.assertIn("g restarted on", self.said("resource", "restart", "g"))
+
     def test_the_end_does_not_depend_on_the_tool(self):
         self.good("configure", "primitive", "a", GATE)
         self.settle()

@@ -50,6 +50,28 @@ mu_live_is_below(const json_t *status, const json_t *resource, const char *id)
 }
 
 bool
+mu_live_is_disabled(const json_t *status, const json_t *resource)
+{
+    const char *parent = mu_field_text(resource, "parent");
+    bool is_member;
+
+    if (json_array_size(json_object_get(resource, "nodes")) > 0) {
+        return false;
+    }
+    is_member = mu_field_text_equals(mu_live_resource(status, parent), "kind", "group");
+    mu_field_foreach(one, status, "resources") {
+        if ((one == resource || (is_member && mu_field_text_equals(one, "parent", parent))) &&
+            mu_field_text_equals(one, "target_role", "Stopped")) {
+            return true;
+        }
+        if (one == resource) {
+            break;
+        }
+    }
+    return false;
+}
+
+bool
 mu_live_has_place(const char *names, const char *name)
 {
     size_t length = strlen(name);

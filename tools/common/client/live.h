@@ -24,6 +24,10 @@ const json_t *mu_live_node(const json_t *status, const char *name);
 bool mu_live_is_below(const json_t *status, const json_t *resource,
                       const char *id);
 
+/* Tells whether the primitive 'resource' is stopped on purpose: it is disabled, or follows a
+ * disabled member of its group. */
+bool mu_live_is_disabled(const json_t *status, const json_t *resource);
+
 /* Where the resource 'id' is active: names with ", " between them, on the
  * tool's arena; "" when nowhere. */
 const char *mu_live_places(struct mu_tool *tool, const json_t *status,

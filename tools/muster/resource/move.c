@@ -635,6 +635,40 @@ tell_promoted(struct mu_tool *tool, const struct place *place,
     return MU_TOOL_OK;
 }
 
+static bool
+has_instance_on(const json_t *status, const char *id, const char *node)
+{
+    mu_field_foreach(one, status, "resources") {
+        if (mu_text_is_instance(mu_field_text_or(one, "id", ""), id) &&
+            mu_field_contains(json_object_get(one, "nodes"), node) &&
+            !mu_field_is_true(one, "failed")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Returns the first group member in the resource that should run on the node but does not, or
+ * null. */
+static const char *
+missing_member_find(struct mu_tool *tool, const json_t *status, const struct place *place)
+{
+    mu_field_foreach(one, status, "resources") {
+        const char *id = mu_field_text_or(one, "id", "");
+
+        if (!mu_live_is_below(status, one, place->resource) || mu_live_is_disabled(status, one) ||
+            !mu_field_text_equals(mu_live_resource(status, mu_field_text(one, "parent")), "kind",
+                                  "group")) {
+            continue;
+        }
+        id = mu_text_make(&tool->arena, "%.*s", (int)strcspn(id, ":"), id);
+        if (!has_instance_on(status, id, place->node)) {
+            return id;
+        }
+    }
+    return NULL;
+}
+
 static int
 tell(struct mu_tool *tool, const struct place *place, const json_t *status,
      int64_t took_ms)
@@ -646,13 +680,21 @@ tell(struct mu_tool *tool, const struct place *place, const json_t *status,
                             mu_field_text_equals(entry, "kind", "primitive")
                         ? mu_text_equal(places, place->node)
                         : mu_live_has_place(places, place->node);
-    const char *reason = mu_live_reason(status, place->resource);
+    const char *missing = is_there ? missing_member_find(tool, status, place) : NULL;
+    const char *reason = mu_live_reason(status, missing ? missing : place->resource);
 
     (void)mu_tool_answer(tool,
                          json_pack("{s:s, s:s, s:b, s:s, s:I}", "resource",
                                    place->resource, "node", place->node,
-                                   "moved", is_there ? 1 : 0, "places", places,
+                                   "moved", is_there && !missing, "places", places,
                                    "took_ms", (json_int_t)took_ms));
+    if (missing) {
+        return mu_tool_fail(tool,
+                            "move failed: resource \"%s\" is only partly started on node \"%s\", "
+                            "because its member \"%s\" is not running%s%s; run \"muster why %s %s\"",
+                            place->resource, place->node, missing, reason ? ": " : "",
+                            reason ? reason : "", missing, place->node);
+    }
     if (!is_there) {
         return mu_tool_fail(tool,
                             "move failed: resource \"%s\" did not start on "

@@ -129,7 +129,8 @@ runs_as_wanted(const json_t *status, const char *id)
     bool is_active = false;
 
     mu_field_foreach(one, status, "resources") {
-        if (!mu_live_is_below(status, one, id)) {
+        if (!mu_field_text_equals(one, "kind", "primitive") || !mu_live_is_below(status, one, id) ||
+            mu_live_is_disabled(status, one)) {
             continue;
         }
         if (mu_field_text(one, "reason") || mu_field_text(one, "pending")) {
