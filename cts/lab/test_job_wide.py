@@ -76,6 +76,22 @@ class Losses(WideTest):
             self.assert_nothing_is_left()
 
 
+class LostOutput(WideTest):
+    def test_the_loss_of_any_node_makes_the_output_incomplete(self):
+        job = self.submit("--nodes", "2", "--wait", "--", "echo", "whole")
+        done = self.done("job", "output", job)
+        self.assertEqual((done.stdout, done.stderr), ("whole\n", ""))
+        job = self.submit("--nodes", "2", "--once", "--exclude", "node1", "--", "sh", "-c", "echo part; sleep 600")
+        self.lab.wait(lambda: self.output(job), "the command runs")
+        victim = self.show(job)["runs"][1]["node"]
+        self.lab.cut(victim)
+        self.assertEqual(self.tool("job", "wait", job).returncode, 125)
+        for words in [], ["--follow"]:
+            done = self.tool("job", "output", job, *words)
+            self.assertEqual((done.returncode, done.stdout), (1, "part\n"))
+            self.assertIn(f'lost with node "{victim}"', done.stderr)
+
+
 class WideJobs(WideTest):
     def test_mpirun_uses_the_reserved_cpus(self):
         for library in LIBRARIES:
@@ -115,6 +131,7 @@ class WideJobs(WideTest):
         self.assertIn("whole job", self.tool("job", "cancel", f"{job}.2").stderr)
         self.good("job", "cancel", job)
         self.assertEqual(self.tool("job", "wait", job).returncode, 125)
+        self.assertIn("did not run to completion", self.done("job", "output", job).stderr)
         self.assert_nothing_is_left()
 
     def test_cancelled_ranks_can_clean_up(self):

@@ -17,6 +17,7 @@
 #include "tools/muster/commands.h"
 #include "tools/muster/job/job_output_all.h"
 #include "tools/muster/job/job_query.h"
+#include "tools/muster/job/job_text.h"
 #include "tools/muster/job/job_wait.h"
 
 enum {
@@ -406,6 +407,66 @@ task_output_print(struct reader *reader)
     return code;
 }
 
+/* Returns the end that decides the attempt of the wide job to which 'run' belongs, or else 'run'.
+ * The runs of an attempt are numbered consecutively, in the order of their tasks. */
+static const json_t *
+decisive_end_find(const json_t *job, const json_t *run)
+{
+    const int64_t attempt = mu_field_number(run, "run") - mu_field_number(run, "part");
+    const json_t *found = run;
+
+    mu_field_foreach(end, job, "ends")
+    {
+        if (mu_field_number(end, "run") - mu_field_number(end, "part") != attempt) {
+            continue;
+        }
+        if (mu_field_is_true(end, "final")) {
+            return end;
+        }
+        found = mu_field_text_equals(end, "how", "lost") ? end : found;
+    }
+    return found;
+}
+
+/* Reports a run that was cut short. That is a failure only if output might be missing, which for a
+ * wide job the loss of any of its nodes can cause. Returns an exit code. */
+static int
+end_report(struct reader *reader)
+{
+    struct mu_tool *tool = reader->tool;
+    const char *name = task_name(reader);
+    const json_t *end = run_find(reader, 0, true);
+    const json_t *job = reader->job;
+    json_auto_t *all_tasks = NULL;
+
+    if (end && mu_field_text_equals(job, "kind", "wide")) {
+        struct mu_client_answer answer = {0};
+        const int code = mu_job_wait_request_with_retry(
+            tool, &reader->wait_limit, mu_job_query_make_request("jobs", reader->task.id), &answer);
+
+        all_tasks = answer.result;
+        if (code) {
+            return code;
+        }
+        job = json_array_get(json_object_get(all_tasks, "jobs"), 0);
+        end = decisive_end_find(job, end);
+    }
+    if (mu_field_text_equals(end, "how", "lost")) {
+        mu_tool_warn(tool,
+                     "the output can be incomplete: job %s was lost with node \"%s\"; run "
+                     "\"muster job show %s\"",
+                     name, mu_field_text_or(end, "node", "unknown"), name);
+        return MU_TOOL_FAILED;
+    }
+    if (mu_tool_is_one_of(mu_field_text_or(end, "how", "running"), "stopped late signalled")) {
+        mu_tool_warn(tool,
+                     "job %s did not run to completion (%s), so its output can be incomplete; run "
+                     "\"muster job show %s\"",
+                     name, mu_job_text_run_result(tool, job, end), name);
+    }
+    return MU_TOOL_OK;
+}
+
 int
 mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
 {
@@ -425,13 +486,7 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
     }
     mu_text_buffer_init(&reader.collected, &tool->arena);
     code = code ? code : task_output_print(&reader);
-    if (!code && mu_field_text_equals(run_find(&reader, 0, true), "how", "lost")) {
-        mu_tool_warn(
-            tool,
-            "the output can be incomplete: the task was lost with its node; run \"muster job show %s\"",
-            task_name(&reader));
-        reader.is_truncated = true;
-    }
+    code = code ? code : end_report(&reader);
     json_decref(reader.job);
     return !code && reader.is_truncated ? MU_TOOL_FAILED : code;
 }
