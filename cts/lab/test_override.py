@@ -193,6 +193,15 @@ class Override(LabTest):
                       self.place("a"), "a runs again")
         self.assert_nothing_left()
 
+    def test_the_timeout_of_a_restart_includes_the_wait_for_a_start(self):
+        self.shut("a", "start")
+        self.good("configure", "primitive", "a", GATE)
+        self.lab.wait(lambda: self.resource("a")["pending"] == "start", "a is starting")
+        said = self.refused("resource", "restart", "a", "--timeout", "1")
+        self.open("a", "start")
+        self.assertRegex(said, "timed out .* nothing was restarted")
+        self.assert_nothing_left()
+
     def test_maintenance_ends_by_itself_and_says_what_comes(self):
         self.define("a")
         node = self.place("a")[0]

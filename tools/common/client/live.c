@@ -174,6 +174,17 @@ mu_live_is_intended(const json_t *status, const char *kind, const char *id)
     return false;
 }
 
+int64_t
+mu_live_time_left_ms(const struct mu_tool *tool, int64_t default_ms)
+{
+    const int64_t spent_ms = mu_tool_now_ms() - tool->started_ms;
+
+    if (tool->timeout_ms < 0) {
+        return default_ms;
+    }
+    return spent_ms < tool->timeout_ms ? tool->timeout_ms - spent_ms : 0;
+}
+
 int
 mu_live_wait(struct mu_tool *tool, int64_t timeout_ms,
              mu_live_enough *is_enough, void *context, json_t **ret_status,
@@ -193,6 +204,7 @@ mu_live_wait(struct mu_tool *tool, int64_t timeout_ms,
     while (!code) {
         struct mu_errbuf err = {0};
         char *event = NULL;
+        int64_t left_ms;
         int error;
 
         answer = (struct mu_client_answer){0};
@@ -207,10 +219,11 @@ mu_live_wait(struct mu_tool *tool, int64_t timeout_ms,
         /* The fencing can take long, and its success erases the failure from the status. */
         mu_new_failures_warn(tool, *ret_status, MU_NEW_FAILURES_FENCING);
         *ret_is_enough = is_enough(*ret_status, context);
-        if (*ret_is_enough || mu_tool_now_ms() >= end_ms) {
+        left_ms = end_ms - mu_tool_now_ms();
+        if (*ret_is_enough || left_ms <= 0) {
             break;
         }
-        error = mu_connection_next_event(ipc, LOOK_MS, &event, &err);
+        error = mu_connection_next_event(ipc, left_ms < LOOK_MS ? left_ms : LOOK_MS, &event, &err);
         free(event);
         if (error && error != -ETIMEDOUT) {
             (void)mu_tool_fail(tool, "%s", err.text);

@@ -45,6 +45,10 @@ const char *mu_live_reason(const json_t *status, const char *id);
 bool mu_live_is_intended(const json_t *status, const char *kind,
                          const char *id);
 
+/* Returns what is left of --timeout, which counts from the start of the command; without that
+ * option, 'default_ms'. */
+int64_t mu_live_time_left_ms(const struct mu_tool *tool, int64_t default_ms);
+
 /* Judges a status while mu_live_wait() waits: true when it is enough. */
 typedef bool mu_live_enough(const json_t *status, void *context);
 

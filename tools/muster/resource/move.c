@@ -723,7 +723,7 @@ follow(struct mu_tool *tool, const struct place *place)
     int64_t began_ms = mu_tool_now_ms();
     json_t *status;
     bool is_done;
-    int code = mu_live_wait(tool, mu_tool_timeout_ms(tool, MOVE_WAIT_MS), is_over,
+    int code = mu_live_wait(tool, mu_live_time_left_ms(tool, MOVE_WAIT_MS), is_over,
                             (void *)(uintptr_t)place, &status, &is_done);
 
     if (code) {

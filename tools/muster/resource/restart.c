@@ -217,7 +217,7 @@ follow(struct mu_tool *tool, struct restart *restart, json_t *answer)
     int64_t began_ms = mu_tool_now_ms();
     json_auto_t *status = NULL;
     bool is_done;
-    int code = mu_live_wait(tool, mu_tool_timeout_ms(tool, RESTART_WAIT_MS), is_over, restart,
+    int code = mu_live_wait(tool, mu_live_time_left_ms(tool, RESTART_WAIT_MS), is_over, restart,
                             &status, &is_done);
 
     for (int i = 0; i < restart->count && status; i++) {
@@ -261,9 +261,24 @@ follow(struct mu_tool *tool, struct restart *restart, json_t *answer)
 static int
 settle(struct mu_tool *tool, struct restart *restart, json_t **ret_status)
 {
+    const int64_t left_ms = mu_live_time_left_ms(tool, INT64_MAX);
+    const bool is_last_wait = left_ms <= SETTLE_WAIT_MS;
     bool is_done;
+    const int code = mu_live_wait(tool, is_last_wait ? left_ms : SETTLE_WAIT_MS, is_enough, restart,
+                                  ret_status, &is_done);
 
-    return mu_live_wait(tool, SETTLE_WAIT_MS, is_enough, restart, ret_status, &is_done);
+    for (int i = 0; i < restart->count && !code && !is_done && is_last_wait; i++) {
+        mu_field_foreach(one, *ret_status, "resources") {
+            if (mu_field_text_equals(one, "pending", "start") &&
+                mu_live_is_below(*ret_status, one, restart->ids[i])) {
+                return mu_tool_fail(tool,
+                                    "timed out waiting for resource \"%s\" to finish starting; "
+                                    "nothing was restarted; try again with a longer --timeout",
+                                    restart->ids[i]);
+            }
+        }
+    }
+    return code;
 }
 
 static void
@@ -373,6 +388,8 @@ mu_muster_restart_run(struct mu_tool *tool, int argc, char **argv)
                                    "while there are uncommitted changes: a "
                                    "restart acts on the running cluster");
     }
+    /* The timeout counts from this time, which crm_resource does not set. */
+    tool->started_ms = tool->started_ms ? tool->started_ms : mu_tool_now_ms();
     restart.until = mu_moment_text(tool, mu_tool_now_ms() + RESTART_LIMIT_MS);
     code = tool->is_dry_run ? mu_live_status(tool, &before) : settle(tool, &restart, &before);
     restart.before = before;

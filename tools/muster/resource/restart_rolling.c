@@ -199,7 +199,7 @@ static int
 end_await(struct rolling *rolling, const char *id, json_t **ret_status)
 {
     bool is_done = false;
-    const int code = mu_live_wait(rolling->tool, mu_tool_timeout_ms(rolling->tool, WAIT_MS),
+    const int code = mu_live_wait(rolling->tool, mu_live_time_left_ms(rolling->tool, WAIT_MS),
                                   is_over, rolling, ret_status, &is_done);
 
     if (!code && !is_done) {
