@@ -59,6 +59,16 @@ class Minority(LabTest):
 
 
 class ThreeNodes(Minority):
+    def test_a_refused_move_or_restart_names_the_lost_quorum(self):
+        self.lab.fence_mode("fail")
+        self.lab.cut("node2")
+        self.lab.cut("node3")
+        self.lab.wait(lambda: not self.lab.cluster("node1").get("quorate", True), "quorum is lost")
+        for words in ["restart", "web"], ["move", "web"], *(["move", "web", node] for node in self.lab.nodes):
+            done = self.tool("resource", *words, "--timeout", "2")
+            self.assertEqual(done.returncode, 1)
+            self.assertIn(f'cannot {words[0]} resource "web": this partition has no quorum', done.stderr)
+
     def test_a_forced_start_keeps_the_newer_configuration_of_a_returning_node(self):
         self.good("site", "ticket", "grant", "lasting")
         self.lab.run("node1", f"{PCMK}/crm_ticket", "-t", "leased", "-g", "--force",

@@ -174,6 +174,15 @@ mu_live_is_intended(const json_t *status, const char *kind, const char *id)
     return false;
 }
 
+int
+mu_live_fail_without_quorum(struct mu_tool *tool, const char *action, const char *id)
+{
+    return mu_tool_fail(tool,
+                        "cannot %s resource \"%s\": this partition has no quorum; start more "
+                        "nodes, or run the command on a node that has quorum",
+                        action, id);
+}
+
 int64_t
 mu_live_time_left_ms(const struct mu_tool *tool, int64_t default_ms)
 {

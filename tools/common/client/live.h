@@ -45,6 +45,11 @@ const char *mu_live_reason(const json_t *status, const char *id);
 bool mu_live_is_intended(const json_t *status, const char *kind,
                          const char *id);
 
+/* Reports that the lost quorum prevents the 'action' on the resource 'id'. Without quorum no change
+ * applies, so a forecast cannot give that reason. Returns an exit code. */
+MU_NODISCARD int mu_live_fail_without_quorum(struct mu_tool *tool, const char *action,
+                                             const char *id);
+
 /* Returns what is left of --timeout, which counts from the start of the command; without that
  * option, 'default_ms'. */
 int64_t mu_live_time_left_ms(const struct mu_tool *tool, int64_t default_ms);

@@ -135,6 +135,13 @@ put(struct mu_doc *doc, const struct place *place, struct mu_report *report)
     return -EINVAL;
 }
 
+static bool
+lacks_quorum(const struct mu_cib_edit *edit)
+{
+    return !edit->tool->file && !edit->tool->draft &&
+           mu_doc_attribute_equals(mu_doc_root(edit->doc), "have-quorum", "0");
+}
+
 /* Finds the only node on which the resource is promoted or, failing that, active. It is an error
  * that there is none, unless the command has named a node. Of several, a ban takes the first. */
 static int
@@ -155,6 +162,9 @@ source_find(struct mu_cib_edit *edit, const struct place *place, const char **re
         *ret_node = mu_forecast_place(&now, place->resource, false);
     } else if (!place->named && count == 0 && (edit->tool->file || edit->tool->draft)) {
         return mu_error_missing_argument(edit->tool, "NODE");
+    } else if (!place->named && count == 0 && lacks_quorum(edit)) {
+        return mu_live_fail_without_quorum(edit->tool, place->kind == PLACE_BAN ? "ban" : "move",
+                                           place->resource);
     } else if (!place->named && count == 0) {
         return mu_tool_fail(edit->tool, "resource \"%s\" is not running on any node; specify a node",
                             place->resource);
@@ -214,8 +224,12 @@ find_node(struct mu_cib_edit *edit, struct place *place)
     struct place ban = *place;
     struct mu_report report;
     struct mu_doc *doc;
-    int code = mu_forecast_make(tool, edit->doc, &foresee);
+    int code;
 
+    if (lacks_quorum(edit)) {
+        return mu_live_fail_without_quorum(tool, "move", place->resource);
+    }
+    code = mu_forecast_make(tool, edit->doc, &foresee);
     if (code) {
         return code;
     }
@@ -371,6 +385,9 @@ judge(struct mu_cib_edit *edit, struct place *place)
     }
     foresee.is_promoted = place->is_promoted;
     if (!mu_forecast_is_at(&foresee, place->resource, place->node, true)) {
+        if (lacks_quorum(edit) && !(tool->is_forced && tool->is_dry_run)) {
+            return mu_live_fail_without_quorum(tool, "move", place->resource);
+        }
         why = mu_forecast_reason(&foresee, place->resource, place->node);
         /* The ban would stop the primary for a move that is known to fail. crmsh does that. */
         if (!tool->is_forced ||
@@ -680,14 +697,26 @@ tell(struct mu_tool *tool, const struct place *place, const json_t *status,
                             mu_field_text_equals(entry, "kind", "primitive")
                         ? mu_text_equal(places, place->node)
                         : mu_live_has_place(places, place->node);
+    /* The last known location on a lost node is no result. */
+    const bool is_unknown = mu_field_text_equals(entry, "state", "unknown");
     const char *missing = is_there ? missing_member_find(tool, status, place) : NULL;
     const char *reason = mu_live_reason(status, missing ? missing : place->resource);
 
     (void)mu_tool_answer(tool,
                          json_pack("{s:s, s:s, s:b, s:s, s:I}", "resource",
                                    place->resource, "node", place->node,
-                                   "moved", is_there && !missing, "places", places,
+                                   "moved", is_there && !missing && !is_unknown, "places", places,
                                    "took_ms", (json_int_t)took_ms));
+    if ((!is_there || is_unknown) &&
+        json_is_false(json_object_get(json_object_get(status, "cluster"), "quorate"))) {
+        return mu_live_fail_without_quorum(tool, "move", place->resource);
+    }
+    if (is_there && is_unknown) {
+        return mu_tool_fail(tool,
+                            "move failed: the state of resource \"%s\" is unknown, because node "
+                            "\"%s\" is unclean; run \"muster status\"",
+                            place->resource, place->node);
+    }
     if (missing) {
         return mu_tool_fail(tool,
                             "move failed: resource \"%s\" is only partly started on node \"%s\", "

@@ -119,6 +119,10 @@ change(struct mu_cib_edit *edit, void *context)
     if (code) {
         return code;
     }
+    if (restart->count > 0 &&
+        json_is_false(json_object_get(json_object_get(restart->before, "cluster"), "quorate"))) {
+        return mu_live_fail_without_quorum(edit->tool, "restart", restart->ids[0]);
+    }
     return edit->tool->is_partial ? check_by_status(edit->tool, restart)
                                   : check_by_plan(edit, restart, &before);
 }
