@@ -210,9 +210,9 @@ END_TEST
 static json_t *
 fencing_answers(void)
 {
-    return json_pack("[{s:s, s:b, s:[{s:s, s:s}]}, {s:s, s:b, s:[{s:s, s:s}]}]",
+    return json_pack("[{s:s, s:b, s:[{s:s, s:n}]}, {s:s, s:b, s:[{s:s, s:s}]}]",
                      "node", "node1", "can_be_fenced", 1, "devices", "device",
-                     "f", "text", "no matter", "node", "node2",
+                     "f", "text", "node", "node2",
                      "can_be_fenced", 0, "devices", "device", "f", "text",
                      "login failed");
 }
@@ -1512,8 +1512,85 @@ START_TEST(readiness_shows_that_an_update_is_paused)
 END_TEST
 
 static void
+configure(const char *resources, const char *rest)
+{
+    const char *xml = mu_text_make(&arena, "<configuration><nodes/><resources>%s</resources>%s"
+                                           "</configuration>", resources, rest);
+    struct mu_errbuf err;
+    struct mu_doc *doc;
+
+    ck_assert_int_eq(mu_doc_parse((struct mu_span){(const void *)xml, strlen(xml)}, &doc, &err), 0);
+    ck_assert_msg(mu_config_read(&arena, doc, MU_CONFIG_STRICT, &state.config, &err) == 0, "%s",
+                  err.text);
+    mu_doc_free(doc);
+    snapshot.config = state.config;
+}
+
+/* Records a successful operation on node1. Call it in the order of the resource names. */
+static void
+record(const char *resource, const char *operation)
+{
+    histories[node_history.count++] = (struct mu_state_history){
+        .node_id = 1, .op = {.resource = resource, .name = operation}, .slot = MU_SLOT_LAST,
+        .agent = {"ocf", "heartbeat", "Dummy"}, .call_id = 1, .status = MU_OP_STATUS_DONE,
+        .exit_reason = "", .params_digest = "", .migrate_source = "", .migrate_target = "",
+        .parts = {"", "", "", ""}};
+}
+
+#define DEVICE(id) "<primitive id='" id "' class='stonith' type='fence_x'/>"
+#define PASSED(id) "{\"device\": \"" id "\"}"
+#define FAILED(id) "{\"device\": \"" id "\", \"text\": \"wrong password\"}"
+
+static const struct {
+    const char *results;
+    bool can_be_fenced; /* As far as the results go. */
+    bool is_pb_running;
+    bool is_checked;
+    const char *text;
+} level_cases[] = {
+    {FAILED("bad") "," PASSED("pa") "," PASSED("pb"), true, true, true, "(none)"},
+    {FAILED("bad"), false, true, false, "(none)"},
+    {FAILED("bad") "," PASSED("pa"), true, true, false, "(none)"},
+    {FAILED("bad") "," FAILED("pb"), false, true, false,
+     "node2 cannot currently be fenced: bad: wrong password"},
+    {FAILED("bad"), false, false, false, "node2 cannot currently be fenced: bad: wrong password"},
+};
+
+/* The results of a node are discarded when that node leaves. */
+START_TEST(a_fencing_level_without_results_has_neither_failed_nor_passed)
+{
+    static const char format[] = "{\"node\": \"node%d\", \"can_be_fenced\": %s, \"devices\": [%s]}";
+    json_auto_t *results = json_array();
+    json_auto_t *facts = NULL;
+
+    configure(DEVICE("bad") DEVICE("pa") DEVICE("pb"),
+              "<crm_config/><constraints/><fencing-topology>"
+              "<fencing-level id='l1' target='node2' index='1' devices='bad'/>"
+              "<fencing-level id='l2' target='node2' index='2' devices='pa,pb'/>"
+              "</fencing-topology>");
+    record("bad", "start");
+    record("pa", "start");
+    record("pb", level_cases[_i].is_pb_running ? "start" : "stop");
+    for (int i = 1; i <= 3; i++) {
+        const char *text = mu_text_make(
+            &arena, format, i, i != 2 || level_cases[_i].can_be_fenced ? "true" : "false",
+            level_cases[i == 2 ? _i : 0].results);
+
+        ck_assert_int_eq(json_array_append_new(results, json_loads(text, 0, NULL)), 0);
+    }
+    sight.readings.fencing = results;
+    ck_assert_str_eq(problem_field("fencing", "text"), level_cases[_i].text);
+    facts = mu_hazard_build_audit_facts(&sight, &arena);
+    ck_assert_int_eq(json_is_true(json_object_get(facts, "fencing_checked")),
+                     level_cases[_i].is_checked);
+}
+END_TEST
+
+static void
 add_recovery_tests(TCase *tcase)
 {
+    tcase_add_loop_test(tcase, a_fencing_level_without_results_has_neither_failed_nor_passed, 0,
+                        sizeof(level_cases) / sizeof(level_cases[0]));
     tcase_add_test(tcase, readiness_shows_that_an_update_is_paused);
     tcase_add_test(tcase, a_fail_count_without_its_failure_has_a_cleanup);
     tcase_add_loop_test(tcase, a_start_that_waits_for_a_lost_node_needs_no_cleanup, 0, 2);

@@ -6,6 +6,7 @@
 #include "base/field.h"
 #include "base/text.h"
 #include "base/vec.h"
+#include "model/lease.h"
 #include "model/names.h"
 #include "replica/fence.h"
 #include "replica/old_reason.h"
@@ -59,11 +60,9 @@ static const char no_device[] = "no enabled fence device can fence this node";
 /* Returns why the devices of no fencing level can fence the node now, or null if those of one
  * can. The lease step does not count. */
 static const char *
-unfenceable_reason(const struct mu_state *state, const struct mu_state_node *node,
+unfenceable_reason(const struct mu_state *state, const struct mu_fence_way *ways, uint32_t count,
                    struct mu_arena *arena)
 {
-    const struct mu_fence_way *ways;
-    uint32_t count = mu_fence_ways(state, node->id, arena, &ways);
     const char *lack = no_device;
 
     for (uint32_t i = 0; i < count;) {
@@ -91,14 +90,11 @@ unfenceable_reason(const struct mu_state *state, const struct mu_state_node *nod
     return lack;
 }
 
-/* The same by the results of the last fence check. */
-static const char *
-fence_check_failure(const json_t *results, size_t position, const char *name,
-                    struct mu_arena *arena)
+/* Returns the entry of the node 'name' in the results of the last fence check, or null. */
+static const json_t *
+fence_check_find(const json_t *results, size_t position, const char *name)
 {
     const json_t *node = json_array_get(results, position); /* Unless nodes have changed since. */
-    const json_t *way;
-    size_t k;
 
     for (size_t i = 0; !mu_field_text_equals(node, "node", name); i++) {
         if (i == json_array_size(results)) {
@@ -106,16 +102,63 @@ fence_check_failure(const json_t *results, size_t position, const char *name,
         }
         node = json_array_get(results, i);
     }
-    json_array_foreach(json_object_get(node, "devices"), k, way)
-    {
-        const char *text = json_string_value(json_object_get(way, "text"));
-        const char *device = json_string_value(json_object_get(way, "device"));
+    return node;
+}
 
-        if (text && device && !mu_field_is_true(node, "can_be_fenced")) {
-            return mu_text_make(arena, "%s: %s", device, text);
+/* From the best to the worst. */
+enum check_state { CHECK_PASSED, CHECK_UNKNOWN, CHECK_FAILED };
+
+struct check_result {
+    enum check_state state;
+    const char *failure; /* The first error that a device has reported, or null. */
+};
+
+/* A device has no result if it is new, or if the node that checked it has left. */
+static struct check_result
+device_check_assess(const struct mu_config *config, const struct mu_fence_way *way,
+                    const json_t *check, struct mu_arena *arena)
+{
+    const char *device =
+        way->device == MU_CONFIG_NONE ? MU_LEASE_DEVICE : config->resources[way->device].id;
+    const bool is_usable = way->is_started && (way->is_lease || way->executor_id != 0);
+    struct check_result result = {is_usable ? CHECK_UNKNOWN : CHECK_FAILED, NULL};
+    const json_t *row;
+    size_t i;
+
+    json_array_foreach(json_object_get(check, "devices"), i, row)
+    {
+        if (!mu_field_text_equals(row, "device", device)) {
+            continue;
         }
+        if (mu_field_text(row, "text")) {
+            return (struct check_result){
+                CHECK_FAILED, mu_text_make(arena, "%s: %s", device, mu_field_text(row, "text"))};
+        }
+        result.state = CHECK_PASSED;
     }
-    return NULL;
+    return result;
+}
+
+/* A fencing level is as good as its worst device, and a node as good as its best level. */
+static struct check_result
+fence_check_assess(const struct mu_config *config, const struct mu_fence_way *ways, uint32_t count,
+                   const json_t *check, struct mu_arena *arena)
+{
+    struct check_result result = {CHECK_FAILED, NULL};
+
+    for (uint32_t i = 0; i < count;) {
+        const uint32_t level = ways[i].level;
+        enum check_state worst = CHECK_PASSED;
+
+        for (; i < count && ways[i].level == level; i++) {
+            const struct check_result one = device_check_assess(config, &ways[i], check, arena);
+
+            worst = one.state > worst ? one.state : worst;
+            result.failure = result.failure ? result.failure : one.failure;
+        }
+        result.state = worst < result.state ? worst : result.state;
+    }
+    return result;
 }
 
 /* A guest is fenced by the stop of its container, and an armed remote node by its lease. */
@@ -127,26 +170,38 @@ needs_fence_check(const struct mu_state_node *node)
             (node->remote.kind == MU_REMOTE_KIND_REMOTE && node->remote.watchdog_ms <= 0));
 }
 
-static struct mu_audit_fault
+struct node_faults {
+    struct mu_audit_fault fault;
+    bool is_checked; /* The node has passed the last fence check, or needs none. */
+};
+
+static struct node_faults
 node_faults_collect(const struct mu_status_context *context, const struct mu_state_node *node,
                     struct mu_arena *arena)
 {
     const struct mu_config *config = context->state->config;
-    struct mu_audit_fault fault = {.node = node->name};
+    struct node_faults found = {.fault.node = node->name, .is_checked = true};
+    const json_t *check;
 
     if (!needs_fence_check(node)) {
-        return fault;
+        return found;
     }
-    fault.disk = text_get(context->readings.disks, node->name, arena);
+    check = fence_check_find(context->readings.fencing, (size_t)(node - context->state->nodes),
+                             node->name);
+    found.is_checked = mu_field_is_true(check, "can_be_fenced");
+    found.fault.disk = text_get(context->readings.disks, node->name, arena);
     if (config && config->options.fencing_enabled) {
-        fault.fencing = unfenceable_reason(context->state, node, arena);
-        if (!fault.fencing) {
-            fault.fencing =
-                fence_check_failure(context->readings.fencing,
-                                    (size_t)(node - context->state->nodes), node->name, arena);
+        const struct mu_fence_way *ways;
+        const uint32_t count = mu_fence_ways(context->state, node->id, arena, &ways);
+        const struct check_result result = fence_check_assess(config, ways, count, check, arena);
+
+        found.is_checked &= result.state == CHECK_PASSED;
+        found.fault.fencing = unfenceable_reason(context->state, ways, count, arena);
+        if (!found.fault.fencing && result.state == CHECK_FAILED) {
+            found.fault.fencing = result.failure;
         }
     }
-    return fault;
+    return found;
 }
 
 /* ---- Votes --------------------------------------------------------------- */
@@ -289,7 +344,7 @@ node_hazards_add(const struct mu_status_context *context, const struct mu_leases
                  const struct mu_state_node *node, struct mu_arena *arena,
                  struct mu_diagnostics *list)
 {
-    const struct mu_audit_fault fault = node_faults_collect(context, node, arena);
+    const struct mu_audit_fault fault = node_faults_collect(context, node, arena).fault;
     const struct fencing fencing = node_fenceability_assess(leases, node, fault.fencing, arena);
     /* Devices start with the cluster; a lack of any has its own problem. */
     bool are_devices_due = context->is_idle && context->is_quorate && context->plan &&
@@ -446,15 +501,13 @@ mu_hazard_build_audit_facts(const struct mu_status_context *context, struct mu_a
                                   json_boolean(!nodes_without_qdevice_vote(votes, arena)));
     }
     for (uint32_t i = 0; context->state && i < context->state->nodes_count; i++) {
-        struct mu_audit_fault fault =
+        const struct node_faults found =
             node_faults_collect(context, &context->state->nodes[i], arena);
+        const struct mu_audit_fault fault = found.fault;
         struct fencing fencing =
             node_fenceability_assess(leases, &context->state->nodes[i], fault.fencing, arena);
-        const json_t *check = json_array_get(context->readings.fencing, i);
 
-        is_checked &= !needs_fence_check(&context->state->nodes[i]) ||
-                      (mu_field_text_equals(check, "node", fault.node) &&
-                       mu_field_is_true(check, "can_be_fenced"));
+        is_checked &= found.is_checked;
         if (fencing.fault || fencing.device || fault.disk) {
             (void)json_array_append_new(
                 faults,
