@@ -1586,9 +1586,33 @@ START_TEST(a_fencing_level_without_results_has_neither_failed_nor_passed)
 }
 END_TEST
 
+START_TEST(a_recovery_names_the_fencing_that_it_waits_for)
+{
+    static const char *const expected[] = {
+        "stop on node1, then start on node2",
+        "stop on node1, then waiting for the fencing of node3, then start on node2",
+        "waiting for the fencing of node3, then stop on node1, then start on node2"};
+    static const uint32_t earlier[] = {0, 1, 2};
+    const struct mu_action actions[] = {
+        {.kind = MU_ACTION_FENCE, .task = MU_TASK_FENCE_REBOOT, .node = 2},
+        {.kind = MU_ACTION_PSEUDO, .task = MU_TASK_PSEUDO, .after = earlier, .after_count = 1},
+        {.task = MU_TASK_STOP, .op = {.resource = "web", .name = "stop"}, .node = 0,
+         .after = &earlier[1], .after_count = _i == 2},
+        {.task = MU_TASK_START, .op = {.resource = "web", .name = "start"}, .node = 1,
+         .after = &earlier[_i == 1 ? 1 : 2], .after_count = _i == 1 ? 2 : 1}};
+
+    fail_web();
+    place("web", NULL, 0, 1, NULL);
+    plan.actions = actions;
+    plan.actions_count = 4;
+    ck_assert_str_eq(problem_field("web", "next"), expected[_i]);
+}
+END_TEST
+
 static void
 add_recovery_tests(TCase *tcase)
 {
+    tcase_add_loop_test(tcase, a_recovery_names_the_fencing_that_it_waits_for, 0, 3);
     tcase_add_loop_test(tcase, a_fencing_level_without_results_has_neither_failed_nor_passed, 0,
                         sizeof(level_cases) / sizeof(level_cases[0]));
     tcase_add_test(tcase, readiness_shows_that_an_update_is_paused);

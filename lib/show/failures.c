@@ -25,6 +25,7 @@ struct report {
     const struct mu_tree *tree;
     struct mu_arena *arena;
     struct mu_diagnostics problems;
+    const char **waits; /* As fencing_waits_list() returns it; null until it is needed. */
 };
 
 static void
@@ -127,17 +128,50 @@ mu_failures_describe_retry(const struct mu_status_context *context,
     return *text ? text : NULL;
 }
 
-/* "stop on node1, then start on node2", or null when nothing is planned. */
+const char *
+mu_failures_describe_wait(const struct mu_status_context *context, const struct mu_action *fencing,
+                          struct mu_arena *arena)
+{
+    const char *name = context->snapshot->status->nodes[fencing->node].name;
+    const struct mu_state_node *node = mu_state_find_node_by_name(context->state, name);
+
+    if (node && node->state == MU_NODE_STATE_UNKNOWN) {
+        return mu_text_make(arena, "waiting for %s to join or be fenced", name);
+    }
+    return mu_text_make(arena, "waiting for the %s of %s",
+                        fencing->task == MU_TASK_FENCE_ON ? "unfencing" : "fencing", name);
+}
+
+/* Returns, by action, a fencing that the action waits for directly or indirectly, or null. */
+static const char **
+fencing_waits_list(const struct report *report)
+{
+    const struct mu_plan *plan = report->sight->plan;
+    const char **waits = mu_arena_new(report->arena, const char *, (size_t)plan->actions_count + 1);
+
+    for (uint32_t i = 0; i < plan->actions_count; i++) {
+        if (plan->actions[i].kind == MU_ACTION_FENCE) {
+            waits[i] = mu_failures_describe_wait(report->sight, &plan->actions[i], report->arena);
+        }
+    }
+    mu_plan_propagate(plan, waits);
+    return waits;
+}
+
+/* "stop on node1, then waiting for the fencing of node3, then start on node2", or null when
+ * nothing is planned. */
 static const char *
-next_steps(const struct report *report, const struct mu_state_history *failure)
+next_steps(struct report *report, const struct mu_state_history *failure)
 {
     const char *resource = failure->op.resource;
     const struct mu_plan *plan = report->sight->plan;
     const struct mu_status *status = report->sight->snapshot->status;
     const struct span span = span_of(report, resource);
     struct mu_text_buffer text;
+    const char *wait = NULL;
     unsigned count = 0;
 
+    report->waits = report->waits ? report->waits : fencing_waits_list(report);
     mu_text_buffer_init(&text, report->arena);
     for (uint32_t i = 0; i < plan->actions_count; i++) {
         const struct mu_action *one = &plan->actions[i];
@@ -148,7 +182,11 @@ next_steps(const struct report *report, const struct mu_state_history *failure)
             one->node == MU_PLAN_NONE || count == ACTIONS_NAMED_MAX) {
             continue;
         }
-        mu_text_buffer_add(&text, "%s%s on %s", count ? ", then " : "",
+        if (report->waits[i] && !one->in_flight && !mu_text_equal_or_null(wait, report->waits[i])) {
+            wait = report->waits[i];
+            mu_text_buffer_add(&text, "%s%s", text.length ? ", then " : "", wait);
+        }
+        mu_text_buffer_add(&text, "%s%s on %s", text.length ? ", then " : "",
                            one->task == MU_TASK_DELETE && one->primitive != MU_PLAN_NONE
                                ? "probe again"
                                : mu_plan_task_name(one->task),

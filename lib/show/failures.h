@@ -19,6 +19,10 @@ struct mu_diagnostics mu_failures_list(const struct mu_status_context *context,
 const char *mu_failures_describe_retry(const struct mu_status_context *context,
                                        const struct mu_tree_item *instance, struct mu_arena *arena);
 
+/* Returns "waiting for the fencing of NODE", or the like, for the fence action 'fencing'. */
+const char *mu_failures_describe_wait(const struct mu_status_context *context,
+                                      const struct mu_action *fencing, struct mu_arena *arena);
+
 /* Returns whether 'instance' runs, but is in a crash loop or in a configured hold time. */
 bool mu_failures_is_holding(const struct mu_status_context *context,
                             const struct mu_tree_item *instance, struct mu_arena *arena);

@@ -746,19 +746,6 @@ is_excused(const struct mu_tree_item *instance)
            !(instance->after && instance->after->role == MU_ROLE_PROMOTED);
 }
 
-static const char *
-fencing_wait(const struct report *report, const struct mu_action *fencing)
-{
-    const char *name = report->sight->snapshot->status->nodes[fencing->node].name;
-    const struct mu_state_node *node = mu_state_find_node_by_name(report->sight->state, name);
-
-    if (node && node->state == MU_NODE_STATE_UNKNOWN) {
-        return mu_text_make(report->arena, "waiting for %s to join or be fenced", name);
-    }
-    return mu_text_make(report->arena, "waiting for the %s of %s",
-                        fencing->task == MU_TASK_FENCE_ON ? "unfencing" : "fencing", name);
-}
-
 /* Finds what is the same for the remedies of all instances. */
 static void
 remedies_prepare(struct report *report)
@@ -776,7 +763,8 @@ remedies_prepare(struct report *report)
         !has_device && !mu_stateless_applies_to_all(config, report->sight->wall_ms);
     for (uint32_t i = 0; !report->wait && i < plan->actions_count; i++) {
         if (plan->actions[i].kind == MU_ACTION_FENCE) {
-            report->wait = fencing_wait(report, &plan->actions[i]);
+            report->wait =
+                mu_failures_describe_wait(report->sight, &plan->actions[i], report->arena);
         }
     }
 }
