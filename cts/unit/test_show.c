@@ -1609,9 +1609,55 @@ START_TEST(a_recovery_names_the_fencing_that_it_waits_for)
 }
 END_TEST
 
+#define DUMMY(id) "<primitive id='" id "' class='ocf' provider='heartbeat' type='Dummy'/>"
+#define META(id, pairs) "<meta_attributes id='" id "'>" pairs "</meta_attributes>"
+#define PAIR(name, value) "<nvpair id='" name "' name='" name "' value='" value "'/>"
+#define NO_FENCING                                                                                 \
+    "<crm_config><cluster_property_set id='o'>" PAIR("stonith-enabled", "false")                   \
+    "</cluster_property_set></crm_config>"
+
+/* Returns the status of node1 alone, as the scheduler plans for it. */
+static json_t *
+scheduled_status(void)
+{
+    state.nodes_count = state.members_count = 1;
+    state.is_quorate = true;
+    sight.snapshot = mu_state_make_snapshot(&state, 1, sight.wall_ms, &arena);
+    sight.plan = mu_annotate_plan(&arena, sight.snapshot, 0);
+    return mu_show_status(&sight, &arena);
+}
+
+START_TEST(an_instance_beyond_clone_max_is_shown_until_it_has_stopped)
+{
+#define ONE_COPY META("m", PAIR("clone-max", "1") PAIR("globally-unique", "true"))
+    const bool is_running = _i % 2;
+    const bool is_group = _i / 2;
+    json_auto_t *answer = NULL;
+    const json_t *resources;
+
+    configure(is_group ? "<clone id='c'>" ONE_COPY "<group id='g'>" DUMMY("a") DUMMY("k")
+                         "</group></clone>"
+                       : "<clone id='c'>" ONE_COPY DUMMY("k") "</clone>",
+              NO_FENCING "<constraints/>");
+    if (is_group) {
+        record("a:0", "start");
+        record("a:1", "stop");
+    }
+    record("k:0", "start");
+    record("k:1", is_running ? "start" : "stop");
+    answer = scheduled_status();
+    resources = json_object_get(answer, "resources");
+    ck_assert_str_eq(text_of(find(resources, "id", "k:0"), "state"), "started");
+    ck_assert_str_eq(text_of(find(resources, "id", "k:1"), "state"),
+                     is_running ? "started" : "(none)");
+    ck_assert(is_running || json_is_null(json_object_get(find(resources, "id", "c"), "reason")));
+}
+END_TEST
+
 static void
 add_recovery_tests(TCase *tcase)
 {
+    tcase_add_loop_test(tcase, an_instance_beyond_clone_max_is_shown_until_it_has_stopped, 0, 4);
     tcase_add_loop_test(tcase, a_recovery_names_the_fencing_that_it_waits_for, 0, 3);
     tcase_add_loop_test(tcase, a_fencing_level_without_results_has_neither_failed_nor_passed, 0,
                         sizeof(level_cases) / sizeof(level_cases[0]));

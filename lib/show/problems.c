@@ -1310,7 +1310,7 @@ mu_show_stand(const struct mu_status_context *sight, struct mu_arena *arena)
         return stand;
     }
     stand.pause = mu_show_remote_diagnose_fence_pause(sight->state, arena).message;
-    mu_tree_make(&tree, arena, sight->snapshot, sight->plan);
+    mu_tree_make_without_surplus(&tree, arena, sight->snapshot, sight->plan);
     for (uint32_t i = 0; i < tree.instances_count; i++) {
         const struct mu_tree_item *one = tree.instances[i];
         bool is_stuck = one->is_blocked && one->is_failed;

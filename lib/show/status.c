@@ -741,7 +741,7 @@ mu_show_status(const struct mu_status_context *sight, struct mu_arena *scratch)
     json_t *problems;
 
     if (sight->snapshot) {
-        mu_tree_make(&build.tree, scratch, sight->snapshot, sight->plan);
+        mu_tree_make_without_surplus(&build.tree, scratch, sight->snapshot, sight->plan);
         build.work = mu_procedure_list_node_workloads(scratch, sight->state, sight->snapshot, sight->plan);
         build.replicas = mu_replication_list(scratch, sight->snapshot, sight->plan);
         build.listed_for =

@@ -18,6 +18,7 @@ struct build {
     const struct mu_snapshot *snapshot;
     const struct mu_config *config;
     const struct mu_plan *plan;
+    bool omits_surplus; /* See mu_tree_make_without_surplus(). */
 };
 
 /* The steps of a plan by primitive; no arrays: there are none. */
@@ -277,6 +278,50 @@ instances_make(struct build *build)
                          ? next_planned_action_name(build, &steps, item)
                          : NULL;
     }
+}
+
+static bool
+is_stopped_surplus(const struct mu_tree_item *item)
+{
+    return item->is_removed && item->index != MU_CONFIG_NONE && item->nodes_count == 0 &&
+           !item->pending && !item->is_failed && !item->is_blocked;
+}
+
+/* Returns whether one of 'items' is in the same copy of a clone as 'item'. */
+static bool
+has_same_copy(const struct build *build, const struct mu_tree_item *items, size_t count,
+              const struct mu_tree_item *item)
+{
+    const struct mu_config_resource *resources = build->config->resources;
+
+    return MU_ANY(other, items, count,
+                  other->number == item->number &&
+                      resources[other->index].parent == resources[item->index].parent);
+}
+
+/* The copy of a group is kept whole as long as one of its members is. */
+static void
+surplus_omit(const struct build *build)
+{
+    struct mu_tree *tree = build->tree;
+    MU_VEC(struct mu_tree_item) kept = {0};
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < tree->instances_count; i++) {
+        const struct mu_tree_item *item = tree->instances[i];
+
+        if (item->is_removed && item->index != MU_CONFIG_NONE && !is_stopped_surplus(item)) {
+            *mu_vec_add(build->arena, &kept) = *item;
+        }
+    }
+    for (uint32_t i = 0; i < tree->instances_count; i++) {
+        struct mu_tree_item *item = tree->instances[i];
+
+        if (!is_stopped_surplus(item) || has_same_copy(build, kept.items, kept.count, item)) {
+            tree->instances[count++] = item;
+        }
+    }
+    tree->instances_count = count;
 }
 
 static bool
@@ -565,19 +610,22 @@ highest_roles_set(const struct mu_tree *tree)
     }
 }
 
-void
-mu_tree_make(struct mu_tree *tree, struct mu_arena *arena, const struct mu_snapshot *snapshot,
-             const struct mu_plan *plan)
+static void
+tree_build(struct build *build)
 {
-    const struct mu_config *config = snapshot->config;
-    struct build build = {
-        .tree = tree, .arena = arena, .snapshot = snapshot, .config = config, .plan = plan};
+    const struct mu_snapshot *snapshot = build->snapshot;
+    const struct mu_config *config = build->config;
+    struct mu_arena *arena = build->arena;
+    struct mu_tree *tree = build->tree;
     struct mu_tree_item **removed;
     uint32_t removed_count = 0;
 
     *tree = (struct mu_tree){
         .running_counts = mu_arena_new(arena, uint32_t, (size_t)snapshot->status->nodes_count + 1)};
-    instances_make(&build);
+    instances_make(build);
+    if (build->omits_surplus) {
+        surplus_omit(build);
+    }
     removed = mu_arena_new(arena, struct mu_tree_item *, (size_t)tree->instances_count + 1);
     for (uint32_t i = 0; i < tree->instances_count; i++) {
         if (tree->instances[i]->index == MU_CONFIG_NONE) {
@@ -592,12 +640,26 @@ mu_tree_make(struct mu_tree *tree, struct mu_arena *arena, const struct mu_snaps
     }
     for (uint32_t i = 0; i < config->resources_count; i++) {
         if (config->resources[i].parent == MU_CONFIG_NONE) {
-            resource_add(&build, i, NULL, MU_CONFIG_NONE);
+            resource_add(build, i, NULL, MU_CONFIG_NONE);
         }
     }
     for (uint32_t i = 0; i < removed_count; i++) {
-        item_attach(&build, removed[i], NULL);
+        item_attach(build, removed[i], NULL);
     }
+}
+
+void
+mu_tree_make(struct mu_tree *tree, struct mu_arena *arena, const struct mu_snapshot *snapshot,
+             const struct mu_plan *plan)
+{
+    tree_build(&(struct build){tree, arena, snapshot, snapshot->config, plan, false});
+}
+
+void
+mu_tree_make_without_surplus(struct mu_tree *tree, struct mu_arena *arena,
+                             const struct mu_snapshot *snapshot, const struct mu_plan *plan)
+{
+    tree_build(&(struct build){tree, arena, snapshot, snapshot->config, plan, true});
 }
 
 const char *

@@ -80,6 +80,10 @@ struct mu_tree {
 void mu_tree_make(struct mu_tree *tree, struct mu_arena *arena, const struct mu_snapshot *snapshot,
                   const struct mu_plan *plan);
 
+/* The same without the stopped instances beyond clone-max, of which only a history is left. */
+void mu_tree_make_without_surplus(struct mu_tree *tree, struct mu_arena *arena,
+                                  const struct mu_snapshot *snapshot, const struct mu_plan *plan);
+
 /* Returns the IP address that the part 'item' of a replica manages, or null. */
 const char *mu_tree_get_address(const struct mu_config *config, const struct mu_tree_item *item);
 
