@@ -444,6 +444,22 @@ START_TEST(an_offline_node_does_not_explain_an_instance_that_an_online_node_lack
 }
 END_TEST
 
+START_TEST(a_bundle_node_lacks_no_instance_of_a_clone)
+{
+    json_auto_t *status = load("fault-fenced");
+
+    json_array_append_new(
+        json_object_get(status, "nodes"),
+        json_pack("{s:s, s:s, s:s}", "name", "box-0", "state", "online", "kind", "bundle"));
+    if (_i == 1) { /* The default of clone-max counts the nodes of an earlier bundle. */
+        json_array_append_new(json_object_get(status, "resources"),
+                              json_pack("{s:s, s:s, s:s, s:b}", "id", "db:3", "parent", "db-clone",
+                                        "state", "stopped", "managed", 1));
+    }
+    ck_assert_ptr_nonnull(strstr(text_of(status), "affected: db-clone"));
+}
+END_TEST
+
 START_TEST(a_quorum_device_warning_explains_no_stopped_resource)
 {
     json_t *status = load("fault-fenced");
@@ -488,6 +504,7 @@ main(void)
     tcase_add_test(tcase, lost_quorum_does_not_hide_a_node_that_is_known_to_run);
     tcase_add_test(tcase, an_offline_node_explains_only_one_stopped_instance);
     tcase_add_test(tcase, an_offline_node_does_not_explain_an_instance_that_an_online_node_lacks);
+    tcase_add_loop_test(tcase, a_bundle_node_lacks_no_instance_of_a_clone, 0, 2);
     tcase_add_test(tcase, a_quorum_device_warning_explains_no_stopped_resource);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);

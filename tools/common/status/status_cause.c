@@ -39,6 +39,7 @@ struct grouping {
     struct problem *quorum;        /* Or null. */
     struct problem *offline;       /* The first about an offline member, or null. */
     size_t offline_count;
+    size_t hosts_count; /* The nodes that can run an instance of a clone: all but bundle nodes. */
 };
 
 static bool
@@ -143,6 +144,10 @@ find_causes(struct grouping *grouping)
     mu_index_init(&node_index, grouping->arena);
     mu_index_init(&grouping->unclean_index, grouping->arena);
     index_nodes(nodes, &node_index);
+    mu_field_foreach_in(one, nodes)
+    {
+        grouping->hosts_count += !mu_field_text_equals(one, "kind", "bundle");
+    }
     for (size_t i = 0; i < grouping->problems.count; i++) {
         struct problem *one = &grouping->problems.items[i];
         const char *name = mu_field_text(one->json, "what");
@@ -308,15 +313,16 @@ explain_instance(const struct resource *resource)
     }
 }
 
-/* If an online node has no instance either, a stopped instance can have another cause. */
+/* If an online node has no instance either, a stopped instance can have another cause. The default
+ * of clone-max can count bundle nodes too. */
 static bool
 lacks_only_offline_nodes(const struct grouping *grouping, const struct resource *clone)
 {
     const size_t active = json_array_size(json_object_get(clone->json, "nodes"));
     const size_t all = json_array_size(json_object_get(grouping->status, "nodes"));
 
-    return grouping->offline && clone->stopped_count <= grouping->offline_count && active > 0 &&
-           active + grouping->offline_count >= all;
+    return grouping->offline && active + clone->stopped_count <= all && active > 0 &&
+           active + grouping->offline_count >= grouping->hosts_count;
 }
 
 /* Finds the resources on unclean nodes, and the instances that only lack the offline nodes. */
