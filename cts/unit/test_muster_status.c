@@ -475,6 +475,45 @@ START_TEST(a_quorum_device_warning_explains_no_stopped_resource)
 }
 END_TEST
 
+/* Appends a stopped member to a group, and the problem that restates its reason. */
+static void
+add_stopped_member(json_t *status, const char *group, const char *id, const char *reason,
+                   bool needs_member)
+{
+    json_array_append_new(json_object_get(status, "resources"),
+                          json_pack("{s:s, s:s, s:s, s:s, s:s, s:b, s:b}", "id", id, "parent", group,
+                                    "kind", "primitive", "state", "stopped", "reason", reason,
+                                    "managed", 1, "needs_member", needs_member));
+    add_resource_problem(status, id, NULL, mu_text_make(&arena, "stopped: %s", reason));
+}
+
+START_TEST(a_failed_member_explains_the_members_that_need_it)
+{
+    json_auto_t *status = load("fault-start");
+
+    add_stopped_member(status, "web", "ip", "its group keeps it with app", _i);
+    ck_assert_ptr_nonnull(strstr(heading_of(status), _i ? "1 problem" : "2 problems"));
+    ck_assert_int_eq(strstr(text_of(status), "affected: ip\n") != NULL, _i);
+    ck_assert_ptr_nonnull(strstr(text_of(status), "its group keeps it with app"));
+}
+END_TEST
+
+START_TEST(groups_that_cannot_be_placed_for_one_reason_are_one_problem)
+{
+    json_auto_t *status = json_pack("{s:[], s:[{s:s, s:s}, {s:s, s:s}]}", "problems", "resources",
+                                    "id", "g", "kind", "group", "id", "h", "kind", "group");
+
+    add_stopped_member(status, "g", "a", "no node can run it", false);
+    add_stopped_member(status, "g", "b", "its group keeps it with a", true);
+    add_stopped_member(status, "g", "c", "its group keeps it with b", true);
+    add_stopped_member(status, "h", "d", "no node can run it", false);
+    add_stopped_member(status, "h", "e", "its group keeps it with d", true);
+    ck_assert_ptr_nonnull(strstr(heading_of(status), "1 problem"));
+    ck_assert_ptr_nonnull(
+        strstr(text_of(status), "a, d   stopped: no node can run it\n      affected: b, c, e\n"));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -506,6 +545,8 @@ main(void)
     tcase_add_test(tcase, an_offline_node_does_not_explain_an_instance_that_an_online_node_lacks);
     tcase_add_loop_test(tcase, a_bundle_node_lacks_no_instance_of_a_clone, 0, 2);
     tcase_add_test(tcase, a_quorum_device_warning_explains_no_stopped_resource);
+    tcase_add_loop_test(tcase, a_failed_member_explains_the_members_that_need_it, 0, 2);
+    tcase_add_test(tcase, groups_that_cannot_be_placed_for_one_reason_are_one_problem);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

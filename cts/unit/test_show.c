@@ -1654,9 +1654,50 @@ START_TEST(an_instance_beyond_clone_max_is_shown_until_it_has_stopped)
 }
 END_TEST
 
+#define BAN(id) "<rsc_location id='no-" id "' rsc='" id "' node='node1' score='-INFINITY'/>"
+
+static const struct {
+    const char *meta;
+    const char *constraints;
+    bool needs_member;
+} member_cases[] = {
+    {"", BAN("g"), true},
+    {"", BAN("b"), true},
+    {"", BAN("x") "<rsc_colocation id='l' rsc='g' with-rsc='x' score='INFINITY'/>", true},
+    {"", BAN("x") "<rsc_order id='l' first='x' then='g'/>", true},
+    {"", BAN("b") BAN("c"), false},
+    {"", BAN("c"), false},
+    {META("m", PAIR("ordered", "0") PAIR("collocated", "0")), BAN("g"), false},
+};
+
+START_TEST(a_member_needs_the_preceding_one_unless_it_has_a_fault_of_its_own)
+{
+    json_auto_t *answer = NULL;
+    const json_t *resources;
+
+    configure(mu_text_make(&arena,
+                           "<group id='g'>%s" DUMMY("a") DUMMY("b") DUMMY("c") "</group>" DUMMY("x"),
+                           member_cases[_i].meta),
+              mu_text_make(&arena, NO_FENCING "<constraints>%s</constraints>",
+                           member_cases[_i].constraints));
+    record("a", "stop");
+    record("b", "stop");
+    record("c", "stop");
+    record("x", "stop");
+    answer = scheduled_status();
+    resources = json_object_get(answer, "resources");
+    ck_assert_ptr_null(json_object_get(find(resources, "id", "a"), "needs_member"));
+    ck_assert_int_eq(json_is_true(json_object_get(find(resources, "id", "c"), "needs_member")),
+                     member_cases[_i].needs_member);
+    ck_assert_ptr_nonnull(find(json_object_get(answer, "problems"), "what", "c"));
+}
+END_TEST
+
 static void
 add_recovery_tests(TCase *tcase)
 {
+    tcase_add_loop_test(tcase, a_member_needs_the_preceding_one_unless_it_has_a_fault_of_its_own, 0,
+                        sizeof(member_cases) / sizeof(member_cases[0]));
     tcase_add_loop_test(tcase, an_instance_beyond_clone_max_is_shown_until_it_has_stopped, 0, 4);
     tcase_add_loop_test(tcase, a_recovery_names_the_fencing_that_it_waits_for, 0, 3);
     tcase_add_loop_test(tcase, a_fencing_level_without_results_has_neither_failed_nor_passed, 0,

@@ -509,6 +509,9 @@ instance_json(const struct build *build, const struct mu_tree_item *item)
     if (replica) {
         (void)json_object_set_new(entry, "replication", mu_show_replication(replica, build->arena));
     }
+    if (item->needs_member) {
+        (void)json_object_set_new(entry, "needs_member", json_true());
+    }
     if (item->is_connection) {
         (void)json_object_set_new(entry, "remote_node", json_string(item->id));
     }

@@ -544,6 +544,39 @@ children_state_aggregate(struct mu_tree_item *item)
     }
 }
 
+static bool
+stays_stopped(const struct mu_tree_item *item)
+{
+    return item->nodes_count == 0 && item->after && item->after->role <= MU_ROLE_STOPPED;
+}
+
+/* Returns whether the scheduler leaves 'member' stopped because of the one before it. A member
+ * that has no node for a reason of its own is a fault of its own. */
+static bool
+is_stopped_by(const struct build *build, const struct mu_tree_item *member,
+              const struct mu_tree_item *previous)
+{
+    const struct mu_plan *plan = build->plan;
+    const struct mu_params_context group = {.config = build->config,
+                                            .resource = member->parent->index,
+                                            .now_ms = build->snapshot->now_ms};
+    const struct mu_plan_instance *about;
+
+    if (!stays_stopped(member) || !stays_stopped(previous) ||
+        member->after->index >= plan->instances_count) {
+        return false;
+    }
+    about = &plan->instances[member->after->index];
+    for (uint32_t at = about->reason_first; at < plan->reasons_count; at = plan->reasons[at].next) {
+        if (plan->reasons[at].kind == MU_REASON_COLOCATION &&
+            plan->reasons[at].other == previous->after->index &&
+            plan->reasons[at].score <= -MU_SCORE_INFINITY) {
+            return true;
+        }
+    }
+    return about->node != MU_PLAN_NONE && meta_get_bool(&group, "ordered", true);
+}
+
 /* Adds a resource with all in it; 'number' is that of the copy, or MU_CONFIG_NONE.
  * Depth: a clone of a group of primitives. */
 static void
@@ -591,6 +624,10 @@ resource_add(const struct build *build, uint32_t index, struct mu_tree_item *par
     }
     item->rows_count = (uint32_t)(tree->rows.count - row - 1);
     children_state_aggregate(item);
+    for (size_t i = 1; resource->kind == MU_RESOURCE_GROUP && i < item->children.count; i++) {
+        item->children.items[i]->needs_member =
+            is_stopped_by(build, item->children.items[i], item->children.items[i - 1]);
+    }
 }
 
 static void

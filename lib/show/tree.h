@@ -59,6 +59,7 @@ struct mu_tree_item {
     bool is_unseen; /* A primitive might run on a remote node that has not been connected yet. */
     bool is_stranded;       /* A managed primitive was last seen only on nodes that are offline and
                                not unclean, as in a failed guest. */
+    bool needs_member;      /* A group member stays stopped because the preceding one does. */
     bool is_in_maintenance; /* Its own. */
     bool is_promotable, is_unique;
     int64_t copies_max;                     /* Clones: clone-max. */

@@ -16,16 +16,18 @@ typedef MU_VEC(const char *) name_vec;
 
 struct problem {
     json_t *json;
-    json_t *node;        /* Of a cause: its entry in "nodes"; null for the quorum. */
-    name_vec affected;   /* Of a cause: top-level resources, with repetitions. */
+    json_t *node;        /* Of a cause: its entry in "nodes", if it is about a node. */
+    name_vec affected;   /* Of a cause: the resources, with repetitions. */
     bool is_consequence; /* It leaves the list. */
 };
 
 struct resource {
     json_t *json;
     struct resource *parent;
-    struct problem *cause; /* An unclean node that has this resource, or a part of it. */
-    size_t stopped_count;  /* Of a clone: the instances that lack a node. */
+    struct problem *cause;   /* An unclean node that has this resource, or a part of it. */
+    size_t stopped_count;    /* Of a clone: the instances that lack a node. */
+    struct problem *error;   /* The first that is about this resource and no consequence. */
+    struct problem *blocker; /* Of a group: the error that keeps the next member stopped. */
 };
 
 struct grouping {
@@ -398,6 +400,64 @@ group_resource_problems(struct grouping *grouping)
     }
 }
 
+/* ---- Groups --------------------------------------------------------------------------------- */
+
+static void
+find_resource_errors(const struct grouping *grouping)
+{
+    for (size_t i = 0; i < grouping->problems.count; i++) {
+        struct problem *one = &grouping->problems.items[i];
+        struct resource *resource = find_resource(grouping, mu_field_text(one->json, "what"));
+
+        if (resource && !resource->error && !one->is_consequence &&
+            mu_field_text_equals(one->json, "severity", "error")) {
+            resource->error = one;
+        }
+    }
+}
+
+/* Problems that restate the same reason are shown as one, so the first must name all that they
+ * affect. 'firsts' has that problem by text. */
+static struct problem *
+find_shown_problem(const struct grouping *grouping, struct mu_index *firsts,
+                   struct problem *problem)
+{
+    const char *text = mu_field_text_or(problem->json, "text", "");
+
+    if (!find_restated_resource(grouping, problem)) {
+        return problem;
+    }
+    (void)mu_index_add(firsts, text, (uint32_t)(problem - grouping->problems.items));
+    return &grouping->problems.items[mu_index_find(firsts, text)];
+}
+
+/* The row of a later member still shows its reason, which can be one of its own. */
+static void
+group_later_members(const struct grouping *grouping)
+{
+    struct mu_index firsts;
+
+    mu_index_init(&firsts, grouping->arena);
+    find_resource_errors(grouping);
+    for (size_t i = 0; i < grouping->resources_count; i++) {
+        const struct resource *one = &grouping->resources[i];
+        struct problem *blocker = one->parent && mu_field_is_true(one->json, "needs_member")
+                                      ? one->parent->blocker
+                                      : NULL;
+
+        if (blocker && one->error && find_restated_resource(grouping, one->error) &&
+            !mu_field_text_equals(one->error->json, "text", mu_field_text(blocker->json, "text"))) {
+            *mu_vec_add(grouping->arena, &blocker->affected) = mu_field_text(one->json, "id");
+            one->error->is_consequence = true;
+        } else if (!blocker && one->error) {
+            blocker = find_shown_problem(grouping, &firsts, one->error);
+        }
+        if (one->parent) {
+            one->parent->blocker = blocker;
+        }
+    }
+}
+
 /* ---- The whole ------------------------------------------------------------------------------ */
 
 static json_t *
@@ -414,7 +474,8 @@ list_remaining_problems(const struct grouping *grouping)
         if (one->affected.count > 0) {
             /* Without quorum, a resource might have a further reason to be stopped. */
             mu_field_set(one->json, "affected",
-                         json_sprintf("%s: %s", one->node ? "affected" : "stopped or unknown",
+                         json_sprintf("%s: %s",
+                                      one == grouping->quorum ? "stopped or unknown" : "affected",
                                       mu_name_ranges_format(grouping->arena, one->affected.items,
                                                             one->affected.count, NAMES_LENGTH)));
         }
@@ -429,6 +490,12 @@ might_have_cause(const json_t *status)
     mu_field_foreach(one, status, "problems")
     {
         if (is_quorum_problem(status, one) || is_node_problem(one)) {
+            return true;
+        }
+    }
+    mu_field_foreach(one, status, "resources")
+    {
+        if (mu_field_is_true(one, "needs_member")) {
             return true;
         }
     }
@@ -460,6 +527,7 @@ mu_status_cause_group(const json_t *status, struct mu_arena *arena)
     index_resources(&grouping);
     find_affected(&grouping);
     group_resource_problems(&grouping);
+    group_later_members(&grouping);
     mu_field_set(grouping.status, "problems", list_remaining_problems(&grouping));
     return grouping.status;
 }

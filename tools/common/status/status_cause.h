@@ -5,11 +5,12 @@
 /* Status cause: moves the consequences of a fault under the problem that is their cause, for
  * display.
  *
- * A cause is a node that is unclean or offline, or the lack of quorum. Its consequences leave
- * "problems", and these fields are added:
+ * A cause is a node that is unclean or offline, the lack of quorum, or a group member that stays
+ * stopped. Its consequences leave "problems", and these fields are added:
  *
  *   "details"    of a cause: further lines, such as the error of the fence device
- *   "affected"   of a cause: one line that names the top-level resources that it affects
+ *   "affected"   of a cause: one line that names the top-level resources, or the later group
+ *                members, that it affects
  *   "explained"  of a node: its problem reports its fencing;
  *                of a clone instance: a cause accounts for its state
  *
