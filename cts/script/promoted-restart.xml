@@ -28,11 +28,14 @@
         </operations>
       </primitive>
     </clone>
+    <primitive id="media" class="ocf" provider="sim" type="Work"/>
   </resources>
   <constraints>
     <rsc_location id="web-home" rsc="web" node="n1" score="100"/>
     <rsc_location id="home" rsc="databases" node="n2" score="100"/>
     <rsc_location id="promoted" rsc="databases" role="Promoted" node="n2" score="100"/>
     <rsc_order id="web-first" first="web" then="databases"/>
+    <rsc_order id="media-last" first="databases" first-action="promote" then="media" then-action="start"/>
+    <rsc_colocation id="media-with" rsc="media" with-rsc="databases" with-rsc-role="Promoted" score="INFINITY"/>
   </constraints>
 </configuration>

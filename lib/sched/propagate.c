@@ -1311,10 +1311,13 @@ is_role_change(const struct mu_sched_action *action)
 }
 
 /* An ordering that restarts a promoted instance implies its demotion, but not its promotion.
- * Pacemaker leaves that to the next plan, and so runs the monitor of the promoted role too early. */
-static void
+ * Pacemaker leaves that to the next plan, and so runs the monitor of the promoted role too early.
+ * Returns whether a promotion has become required. */
+static bool
 promotions_restore(struct mu_sched *sched)
 {
+    bool is_changed = false;
+
     for (size_t i = 0; i < sched->actions.count; i++) {
         struct mu_sched_action *demote = sched->actions.items[i];
         struct mu_sched_action *promote =
@@ -1325,10 +1328,10 @@ promotions_restore(struct mu_sched *sched)
         if (promote && mu_action_has(promote, MU_FLAG_OPTIONAL)) {
             mu_action_require(promote);
             mu_explain_set_cause(sched, promote, "it was promoted before, and keeps that role");
-            propagate_from(sched, promote);
+            is_changed = true;
         }
     }
-    queue_drain(sched);
+    return is_changed;
 }
 
 /* A start that is blocked would imply the promotion of a promoted instance in every plan. */
@@ -1366,8 +1369,8 @@ mu_propagate_run(struct mu_sched *sched)
     everything_update(sched);
     sched->is_blocking_only = false;
     everything_update(sched);
-    if (!(sched->flags & MU_SCHED_BARE)) {
-        promotions_restore(sched);
+    while (!(sched->flags & MU_SCHED_BARE) && promotions_restore(sched)) {
+        everything_update(sched);
     }
     while (promotions_withhold(sched)) {
         queue_drain(sched);
