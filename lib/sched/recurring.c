@@ -86,15 +86,17 @@ monitor_read(struct mu_sched *sched, const struct mu_sched_resource *resource,
     return true;
 }
 
+static uint64_t
+cancel_key_of(uint64_t key)
+{
+    return mu_key_recurring(MU_VERB_CANCEL, mu_key_name(key), mu_key_interval_ms(key));
+}
+
 struct mu_sched_action *
 mu_recurring_cancel(struct mu_sched *sched, struct mu_sched_resource *resource,
                     uint64_t key, uint32_t node)
 {
-    struct mu_sched_action *cancel =
-        mu_action_new(sched, resource,
-                      mu_key_recurring(MU_VERB_CANCEL, mu_key_name(key),
-                                       mu_key_interval_ms(key)),
-                      node);
+    struct mu_sched_action *cancel = mu_action_new(sched, resource, cancel_key_of(key), node);
 
     cancel->flags |= MU_FLAG_RUNNABLE;
     if (!sched->nodes[node].is_online || sched->nodes[node].is_pending) {
@@ -166,9 +168,79 @@ stays_stopped(const struct mu_sched *sched, const struct mu_sched_resource *reso
            !mu_action_has(start, MU_FLAG_RUNNABLE);
 }
 
+/* Returns the action on the assigned node if the plan runs it, or null. */
+static struct mu_sched_action *
+planned_find(const struct mu_sched_resource *resource, enum mu_verb verb)
+{
+    struct mu_sched_action *action = mu_action_find(resource, mu_key(verb), resource->assigned);
+
+    return action && !mu_action_has(action, MU_FLAG_OPTIONAL) &&
+                   mu_action_has(action, MU_FLAG_RUNNABLE)
+               ? action
+               : NULL;
+}
+
+/* Returns whether an instance that was chosen for promotion will run unpromoted instead. */
+static bool
+stays_unpromoted(const struct mu_sched *sched, const struct mu_sched_resource *resource)
+{
+    const struct mu_sched_action *promote;
+
+    if (resource->next_role != MU_ROLE_PROMOTED || resource->kind != MU_RESOURCE_PRIMITIVE ||
+        resource->config == MU_STATE_NONE || !resource->is_managed || resource->is_blocked ||
+        resource->assigned == MU_STATE_NONE || !mu_state_is_well(&sched->nodes[resource->assigned])) {
+        return false;
+    }
+    promote = mu_action_find(resource, mu_key(MU_VERB_PROMOTE), resource->assigned);
+    if (!promote || mu_action_has(promote, MU_FLAG_RUNNABLE)) {
+        return false;
+    }
+    return planned_find(resource, MU_VERB_START) ||
+           (mu_state_runs_on(resource, resource->assigned) && !planned_find(resource, MU_VERB_STOP) &&
+            (planned_find(resource, MU_VERB_DEMOTE) ||
+             (resource->role == MU_ROLE_UNPROMOTED && !resource->is_failed)));
+}
+
+/* Pacemaker leaves such an instance without any monitor. */
+static void
+unpromoted_monitors_keep(struct mu_sched *sched, struct mu_sched_resource *resource)
+{
+    const struct mu_config_resource *config = &sched->config->resources[resource->config];
+    struct mu_sched_action *start = planned_find(resource, MU_VERB_START);
+    struct mu_sched_action *last = start ? start : planned_find(resource, MU_VERB_DEMOTE);
+
+    for (uint32_t i = 0; i < config->ops_count; i++) {
+        struct mu_sched_action *cancel;
+        struct mu_sched_action *action;
+        struct monitor monitor;
+
+        if (!monitor_read(sched, resource, &config->ops[i], &monitor) ||
+            (monitor.role != MU_ROLE_UNKNOWN && monitor.role != MU_ROLE_UNPROMOTED)) {
+            continue;
+        }
+        cancel = mu_action_find(resource, cancel_key_of(monitor.key), resource->assigned);
+        if (cancel) {
+            mu_action_set(cancel, MU_FLAG_OPTIONAL);
+        }
+        action = mu_action_find(resource, monitor.key, resource->assigned);
+        if (last || !action || mu_action_has(action, MU_FLAG_RESCHEDULE)) {
+            action = mu_action_get(sched, resource, monitor.key, resource->assigned, true);
+            mu_explain_set_cause(sched, action, "it cannot be promoted yet");
+        }
+        if (last) {
+            (void)mu_order_edge(sched, last, action, MU_ORDER_UNRUNNABLE_BLOCKS);
+        }
+    }
+}
+
 void
 mu_recurring_prune(struct mu_sched *sched)
 {
+    for (size_t i = 0; !(sched->flags & MU_SCHED_BARE) && i < sched->resources.count; i++) {
+        if (stays_unpromoted(sched, sched->resources.items[i])) {
+            unpromoted_monitors_keep(sched, sched->resources.items[i]);
+        }
+    }
     for (size_t i = 0; i < sched->actions.count; i++) {
         struct mu_sched_action *cancel = sched->actions.items[i];
 

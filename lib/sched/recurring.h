@@ -25,7 +25,8 @@ bool mu_recurring_is_implied(const struct mu_sched_node *node, const struct mu_s
 void mu_recurring_act(struct mu_sched *sched,
                       struct mu_sched_resource *resource);
 
-/* Keeps the monitors of the Stopped role where the start cannot run. Call it after propagation. */
+/* Keeps the monitors of the present role where the start or the promotion cannot run. Call it after
+ * propagation. */
 void mu_recurring_prune(struct mu_sched *sched);
 
 /* Makes the action that ends the recurring operation of 'key'. */
