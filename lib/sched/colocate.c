@@ -137,10 +137,11 @@ pair_read(struct mu_sched *sched, const struct mu_config_colocation *config,
     /* Pacemaker splits the group, which separates a service from its files. */
     if (pair->score < 0 && !(sched->flags & MU_SCHED_BARE) && binding_group_of(pair->dependent) &&
         binding_group_of(pair->dependent) == binding_group_of(pair->primary)) {
-        mu_explain_warn(sched, mu_text_make(sched->arena,
-                                            "constraint \"%s\" is ignored, because the members of "
-                                            "group \"%s\" run on the same node; remove the constraint",
-                                            config->id, binding_group_of(pair->dependent)->id));
+        mu_explain_warn(sched,
+                        mu_text_make(sched->arena,
+                                     "constraint \"%s\" cannot keep \"%s\" and \"%s\" apart, because a "
+                                     "group keeps them on the same node; change the constraint or the group",
+                                     config->id, pair->dependent->id, pair->primary->id));
         return;
     }
     pair->id = config->id;
@@ -839,7 +840,7 @@ mu_colocate_group(struct mu_sched *sched, struct mu_sched_resource *group)
 static uint32_t
 chosen_node_of(struct mu_sched_resource *resource)
 {
-    if (resource->kind == MU_RESOURCE_GROUP && resource->children_count > 0) {
+    if (resource == binding_group_of(resource) && resource->children_count > 0) {
         resource = resource->children[0];
     }
     return resource->kind == MU_RESOURCE_PRIMITIVE && resource->is_managed &&
