@@ -43,4 +43,9 @@
     <rsc_location id="x-database-n2" rsc="database" node="n2" score="-INFINITY" resource-discovery="never"/>
     <rsc_location id="x-database-n3" rsc="database" node="n3" score="-INFINITY" resource-discovery="never"/>
   </constraints>
+  <rsc_defaults>
+    <meta_attributes id="defaults">
+      <nvpair id="defaults-managed" name="is-managed" value="false"/>
+    </meta_attributes>
+  </rsc_defaults>
 </configuration>

@@ -884,13 +884,30 @@ mu_safety_awaits_voter(const struct mu_state *state, const char *resource)
                       !mu_discovery_is_disabled(state->config, subject.primitive, node->name));
 }
 
-/* This is how "muster unprotect" makes the cluster forget a service that keeps running. No node can
- * start a second instance of it. The cluster's maintenance mode says nothing about one resource. */
+/* Disregards the defaults and the maintenance mode, which say nothing about one resource. */
 static bool
-is_given_up(const struct mu_state *state, uint32_t primitive)
+is_itself_unmanaged(const struct mu_state *state, uint32_t primitive)
 {
-    return (!mu_value_bool(meta_of(state, primitive, "is-managed"), true) ||
-            mu_value_bool(meta_of(state, primitive, "maintenance"), false)) &&
+    const struct mu_rule_input input = {.now_ms = state->wall_ms};
+    const struct mu_config_resource *resources = state->config->resources;
+
+    for (uint32_t at = primitive; at != MU_CONFIG_NONE; at = resources[at].parent) {
+        const struct mu_config_blocks *meta = &resources[at].meta;
+
+        if (!mu_value_bool(mu_config_lookup(meta, "is-managed", &input, NULL), true) ||
+            mu_value_bool(mu_config_lookup(meta, "maintenance", &input, NULL), false)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* This is how "muster unprotect" makes the cluster forget a service that keeps running. No node can
+ * start a second instance of it. */
+static bool
+is_given_up(const struct mu_state *state, const char *resource, uint32_t primitive)
+{
+    return !mu_safety_is_managed(state, resource) && is_itself_unmanaged(state, primitive) &&
            MU_ALL(node, state->nodes, state->nodes_count,
                   mu_discovery_is_banned(state->config, primitive, node->name));
 }
@@ -915,7 +932,7 @@ mu_safety_is_undiscoverable(const struct mu_state *state, const struct mu_state_
     at.node = mu_state_node_status(state, node->id, &arena);
     is_forbidden = mu_discovery_forbids_probe(&at);
     mu_arena_done(&arena);
-    return is_forbidden && !is_given_up(state, at.resource);
+    return is_forbidden && !is_given_up(state, resource, at.resource);
 }
 
 /* A ban without discovery is also the remedy for an agent that fails on a node, or that mistakes
