@@ -29,22 +29,24 @@ has_left_level(const struct mu_state *state, const struct mu_state_fence *fence,
            current.opens_level;
 }
 
-bool
+const struct mu_state_fence *
 mu_fence_event_find_failure(const struct mu_state *state, const struct mu_state_fence *fence,
                             struct mu_fence_event_seen seen, uint32_t attempt,
-                            struct mu_arena *scratch, struct mu_state_fence *ret_failed)
+                            struct mu_arena *scratch)
 {
     const bool is_previous = attempt + 1 == fence->attempt && fence->state != MU_FENCE_PAUSING;
     const bool is_same_device = is_previous && fence->tries > 0;
+    struct mu_state_fence *failed;
 
     /* A node that has missed whole rounds gets their events from a peer, with the right times. */
     if (!*fence->reason || fence->failure.code == MU_FAILURE_NO_QUORUM ||
         fence->rounds > seen.rounds + 1 || (attempt == seen.attempt && !seen.is_running) ||
         (!is_same_device && may_need_several_devices(state->config, fence) &&
          !(is_previous && has_left_level(state, fence, scratch)))) {
-        return false;
+        return NULL;
     }
-    *ret_failed = (struct mu_state_fence){
+    failed = mu_arena_new(scratch, struct mu_state_fence, 1);
+    *failed = (struct mu_state_fence){
         .op_id = fence->op_id,
         .action = fence->action,
         .state = MU_FENCE_PAUSING,
@@ -52,7 +54,7 @@ mu_fence_event_find_failure(const struct mu_state *state, const struct mu_state_
         .device = is_same_device && fence->state == MU_FENCE_RUNNING ? fence->device : "",
         .reason = is_same_device || (is_previous && attempt == seen.attempt) ? fence->reason : "",
         .cause = ""};
-    return true;
+    return failed;
 }
 
 void

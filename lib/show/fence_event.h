@@ -14,11 +14,13 @@ struct mu_fence_event_seen {
 };
 
 /* Within a round, an attempt replaces the failed one at once, so no state shows that failure.
- * Returns whether 'attempt', which is older than the current one, has failed since 'seen'. If so,
- * '*ret_failed' has what is still known about it. */
-bool mu_fence_event_find_failure(const struct mu_state *state, const struct mu_state_fence *fence,
-                                 struct mu_fence_event_seen seen, uint32_t attempt,
-                                 struct mu_arena *scratch, struct mu_state_fence *ret_failed);
+ * Returns what is still known about 'attempt', which is older than the current one, if it has
+ * failed since 'seen'; otherwise null. */
+const struct mu_state_fence *mu_fence_event_find_failure(const struct mu_state *state,
+                                                         const struct mu_state_fence *fence,
+                                                         struct mu_fence_event_seen seen,
+                                                         uint32_t attempt,
+                                                         struct mu_arena *scratch);
 
 /* Writes the text of an event. Only the first event of a fencing has its cause. Not every attempt
  * gets an event for its start, so the attempts are numbered. */

@@ -507,13 +507,14 @@ note_failed_attempts(struct pass *pass, const struct mu_state_fence *fence, cons
         .kind = "fencing", .node = target, .cause = previous ? &previous->link : NULL};
 
     for (uint32_t i = seen.attempt; !pass->diff.has_new_view && i < fence->attempt; i++) {
-        struct mu_state_fence failed;
+        const struct mu_state_fence *failed =
+            mu_fence_event_find_failure(pass->state, fence, seen, i, pass->arena);
         char text[512];
 
-        if (mu_fence_event_find_failure(pass->state, fence, seen, i, pass->arena, &failed)) {
-            const struct link link = fence_link_make(about.cause, &failed);
+        if (failed) {
+            const struct link link = fence_link_make(about.cause, failed);
 
-            mu_fence_event_describe(&failed, target, false, text, sizeof(text));
+            mu_fence_event_describe(failed, target, false, text, sizeof(text));
             note(pass, &about, &link, text);
         }
     }
