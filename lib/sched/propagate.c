@@ -532,6 +532,17 @@ paired_find(const struct mu_sched_resource *instance, enum mu_verb verb, uint32_
     return mu_action_find(actor, mu_key(verb), actor == instance ? node : MU_STATE_NONE);
 }
 
+/* Pacemaker omits this, and so starts a resource without the clone that it must be with. */
+static void
+unpaired_block_dependents(struct mu_sched *sched, const struct mu_sched_resource *instance)
+{
+    struct mu_sched_action *start = mu_action_find(instance, mu_key(MU_VERB_START), MU_STATE_NONE);
+
+    if (start && !(sched->flags & MU_SCHED_BARE)) {
+        colocate_block_dependents(sched, start);
+    }
+}
+
 static uint32_t
 pull_interleaved(struct mu_sched *sched, const struct mu_pull *pull)
 {
@@ -556,6 +567,7 @@ pull_interleaved(struct mu_sched *sched, const struct mu_pull *pull)
                 mu_assign_node(sched, instance, MU_STATE_NONE, true, true)) {
                 mu_explain_record_unpaired_instance(sched, instance, pull->first->resource,
                                     pull->source);
+                unpaired_block_dependents(sched, instance);
                 changed |= CHANGED_THEN;
             }
             continue;
