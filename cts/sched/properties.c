@@ -540,6 +540,9 @@ starts_check(struct look *look, uint32_t start)
     const struct mu_action *action = &plan->actions[start];
     uint32_t counted = MU_PLAN_NONE;
     int32_t active = 0;
+    /* Nothing can precede a start that has begun, so a second record on its node is no objection. */
+    const bool has_begun = MU_ANY(place, plan->before, plan->before_count,
+                                  is_same(place, action) && is_begun(look, place, action));
 
     for (uint32_t i = 0; i < plan->before_count; i++) {
         const struct mu_plan_placement *place = &plan->before[i];
@@ -547,7 +550,8 @@ starts_check(struct look *look, uint32_t start)
         if (place->node == MU_PLAN_NONE || place->role <= MU_ROLE_STOPPED ||
             place->primitive != action->primitive ||
             is_begun(look, place, action) || is_ended(look, place, start) ||
-            may_be_left(look, place)) {
+            may_be_left(look, place) ||
+            (has_begun && place->node == action->node && is_second_record(plan, place))) {
             continue;
         }
         if (is_same(place, action) ||
