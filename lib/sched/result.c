@@ -586,10 +586,10 @@ is_unavoidable(const struct mu_sched *sched, struct mu_sched_resource *resource,
 
     /* An anonymous instance can return under another number, a failure can outlast the restart
      * of a container, and the placement itself can disconnect a remote node. A bundle is banned
-     * from its own replicas. */
+     * from its own replicas. An unmanaged group member can keep the others on a banned node. */
     return (resource->is_failed && !resource->container) || resource->is_outdated ||
            resource->is_target_stopped ||
-           (resource->is_unwelcome && !node->replica &&
+           (resource->is_unwelcome && !node->replica && resource->assigned != index &&
             (resource->is_unique || mu_state_top(resource)->scores[index] <= -MU_SCORE_INFINITY)) ||
            node->is_unclean || node->is_standby ||
            (node->is_remote ? node->was_shutting_down : node->is_shutting_down);
