@@ -159,10 +159,10 @@ START_TEST(only_a_violated_colocation_is_reported)
 {
     const struct mu_plan *plan =
         mu_annotate_plan(&arena, settle(cluster_make(_i ? TRIANGLE : CROWDED, false), false), 0);
+    const bool is_reported =
+        MU_ANY(one, plan->warnings, plan->warnings_count, strstr(*one, "colocations conflict"));
 
-    ck_assert_int_eq(
-        MU_ANY(one, plan->warnings, plan->warnings_count, strstr(*one, "colocations conflict")),
-        _i);
+    ck_assert_int_eq(is_reported, _i);
 }
 END_TEST
 
