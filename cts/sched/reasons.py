@@ -130,14 +130,16 @@ class Case:
             yield from self.sentences(answer)
 
     def is_adjusted(self):
-        """The command "why" explains the cluster's plan, and "simulate" prints Pacemaker's. Four rules make their
+        """The command "why" explains the cluster's plan, and "simulate" prints Pacemaker's. Some rules make their
         scores differ; the reasons must then still add up to the scores of "why"."""
         report = subprocess.run([PROGRAM, "--file", self.path, "--format", "json", "check"],
                                 check=False, capture_output=True, timeout=60).stdout
         is_frozen = self.root.get("have-quorum") in ("0", "false") and \
             self.root.find(".//nvpair[@name='no-quorum-policy'][@value='freeze']") is not None
         is_migrating = self.root.find(".//lrm_rsc_op[@operation='migrate_to'][@rc-code='0']") is not None
-        return (is_frozen or is_migrating or b"restarted endlessly" in report
+        is_ignoring = any(self.root.find(f".//lrm_rsc_op[@id='{one.get('id')}_last_failure_0']") is not None
+                          for one in self.root.iterfind(".//op[@on-fail='ignore']/../.."))
+        return (is_frozen or is_migrating or is_ignoring or b"restarted endlessly" in report
                 or '"prerequisite"' in json.dumps(self.answers))
 
     def sums(self, answer):

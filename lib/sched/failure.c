@@ -273,6 +273,28 @@ mu_failure_count(struct mu_sched *sched, struct mu_sched_resource *resource, uin
     return count;
 }
 
+void
+mu_failure_ignore(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node)
+{
+    resource->is_failure_ignored = true;
+    *mu_vec_add(sched->arena, &sched->nodes[node].ignored) = resource;
+}
+
+/* The bare plan asks the instance. But the history of an anonymous clone belongs to another
+ * instance after each start and stop, so that a ban would come and go. */
+bool
+mu_failure_is_ignored(const struct mu_sched *sched, const struct mu_sched_resource *resource,
+                      uint32_t node)
+{
+    const struct mu_sched_node *at = &sched->nodes[node];
+
+    if (sched->flags & MU_SCHED_BARE) {
+        return resource->is_failure_ignored;
+    }
+    return MU_ANY(one, at->ignored.items, at->ignored.count,
+                  *one == resource || (!resource->is_unique && (*one)->config == resource->config));
+}
+
 bool
 mu_failure_is_at_threshold(struct mu_sched *sched, struct mu_sched_resource *resource,
                            uint32_t node)
@@ -280,8 +302,8 @@ mu_failure_is_at_threshold(struct mu_sched *sched, struct mu_sched_resource *res
     int32_t threshold = resource->traits->migration_threshold;
     int32_t count;
 
-    if (sched->failcounts[node].count == 0 || threshold <= 0 || resource->is_failure_ignored ||
-        resource->traits->is_start_blocked) {
+    if (sched->failcounts[node].count == 0 || threshold <= 0 ||
+        mu_failure_is_ignored(sched, resource, node) || resource->traits->is_start_blocked) {
         return false;
     }
     count = mu_failure_count(sched, resource, node, true, NULL);

@@ -36,6 +36,13 @@ void mu_failure_read_blocks(struct mu_sched *sched);
 int32_t mu_failure_count(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node,
                          bool is_effective, int64_t *ret_last_ms);
 
+/* Records that the failure in the resource's history on 'node' needs no recovery. */
+void mu_failure_ignore(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node);
+
+/* Returns whether the fail count of the resource on 'node' is without effect. */
+bool mu_failure_is_ignored(const struct mu_sched *sched, const struct mu_sched_resource *resource,
+                           uint32_t node);
+
 /* Returns whether migration-threshold is reached. */
 bool mu_failure_is_at_threshold(struct mu_sched *sched, struct mu_sched_resource *resource,
                                 uint32_t node);

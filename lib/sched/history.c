@@ -919,7 +919,7 @@ op_failed(struct mu_history *history)
     }
     if (answer == MU_ANSWER_RESTART_CONTAINER && history->op->task == MU_OP_TASK_STOP) {
         op_done(history, history->op->expected_rc); /* The container's stop will see to it. */
-        resource->is_failure_ignored = true;
+        mu_failure_ignore(sched, resource, history->node);
         /* Nothing replaces the failure if the resource does not start on this node again. */
         if (history->answer <= MU_ANSWER_RESTART &&
             !has_cycled_since(history, resource->container)) {
@@ -930,7 +930,7 @@ op_failed(struct mu_history *history)
     if (answer == MU_ANSWER_IGNORE) {
         /* What a probe could not rule out runs, as after any monitor that is ignored. */
         op_done(history, op_is_probe(history->op) ? MU_RC_OK : history->op->expected_rc);
-        resource->is_failure_ignored = true;
+        mu_failure_ignore(sched, resource, history->node);
         return;
     }
     failure_note(history, answer);

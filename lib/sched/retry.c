@@ -342,8 +342,9 @@ ban_find(const struct service *service, struct mu_sched_resource *part, uint32_t
     ban.is_global =
         failure && (failure->rc == MU_RC_NOT_CONFIGURED ||
                     mu_failure_choose_recovery(sched, part, node, failure) == MU_ANSWER_STOP);
-    if (part->is_failure_ignored || (!ban.is_global && !(failure && is_hard(failure)) &&
-                                     !mu_failure_is_at_threshold(sched, part, node))) {
+    if (mu_failure_is_ignored(sched, part, node) ||
+        (!ban.is_global && !(failure && is_hard(failure)) &&
+         !mu_failure_is_at_threshold(sched, part, node))) {
         return (struct ban){0};
     }
     backoff_ms = mu_failure_backoff_ms(sched->config, part->config, sched->now_ms);
