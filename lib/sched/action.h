@@ -64,6 +64,14 @@ mu_action_has(const struct mu_sched_action *action, uint32_t flags)
     return (action->flags & flags) == flags;
 }
 
+/* Returns whether 'action', which can be null, is both required and runnable. */
+static inline bool
+mu_action_will_run(const struct mu_sched_action *action)
+{
+    return action && !mu_action_has(action, MU_FLAG_OPTIONAL) &&
+           mu_action_has(action, MU_FLAG_RUNNABLE);
+}
+
 /* Sets and clears MU_FLAG_*. What was concluded about a whole clone from the
  * flags of its parts is concluded again when they change: from propagation on
  * flags are changed by these two only. */

@@ -175,7 +175,7 @@ mu_bare_plan(struct mu_sched *sched)
     mu_migrate_order(sched);
     mu_propagate_run(sched);
     mu_probe_set_prune(sched);
-    mu_recurring_prune(sched);
+    mu_recurring_keep_for_blocked(sched);
     mu_notify_run(sched);
     mu_flight_release(sched);
     mu_clone_order_instances(sched);

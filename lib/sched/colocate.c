@@ -134,7 +134,7 @@ pair_read(struct mu_sched *sched, const struct mu_config_colocation *config,
         pair->dependent == pair->primary) {
         return;
     }
-    /* Pacemaker splits the group, which separates a service from its files. */
+    /* The bare plan splits the group, which separates a service from its files. */
     if (pair->score < 0 && !(sched->flags & MU_SCHED_BARE) && binding_group_of(pair->dependent) &&
         binding_group_of(pair->dependent) == binding_group_of(pair->primary)) {
         mu_explain_warn(sched,

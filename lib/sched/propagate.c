@@ -532,7 +532,7 @@ paired_find(const struct mu_sched_resource *instance, enum mu_verb verb, uint32_
     return mu_action_find(actor, mu_key(verb), actor == instance ? node : MU_STATE_NONE);
 }
 
-/* Pacemaker omits this, and so starts a resource without the clone that it must be with. */
+/* The bare plan omits this, and so starts a resource without the clone that it must be with. */
 static void
 unpaired_block_dependents(struct mu_sched *sched, const struct mu_sched_resource *instance)
 {
@@ -1168,13 +1168,6 @@ everything_update(struct mu_sched *sched)
     }
 }
 
-static bool
-is_done(const struct mu_sched_action *action)
-{
-    return action && !mu_action_has(action, MU_FLAG_OPTIONAL) &&
-           mu_action_has(action, MU_FLAG_RUNNABLE);
-}
-
 /* The demotion of what is to be demoted and cannot, or null. What is on a node
  * that is not trusted counts for those that ask for fencing only. */
 static struct mu_sched_action *
@@ -1198,8 +1191,8 @@ lost_find(const struct mu_sched *sched, struct mu_sched_resource *resource)
                           mu_state_is_well(&sched->nodes[demote->node]) &&
                           !sched->nodes[demote->node].is_pending;
 
-        if (demote->node != MU_STATE_NONE && !is_done(demote) &&
-            !is_done(
+        if (demote->node != MU_STATE_NONE && !mu_action_will_run(demote) &&
+            !mu_action_will_run(
                 mu_action_find(resource, mu_key(MU_VERB_STOP), demote->node)) &&
             (is_trusted || requires == MU_REQUIRES_FENCING ||
              requires == MU_REQUIRES_UNFENCING)) {
@@ -1221,7 +1214,7 @@ promote_find(struct mu_sched_resource *resource)
         }
     }
     MU_ACTION_FOREACH (promote, resource, mu_key(MU_VERB_PROMOTE), MU_STATE_NONE) {
-        if (is_done(promote) && !promote->in_flight && resource->is_managed) {
+        if (mu_action_will_run(promote) && !promote->in_flight && resource->is_managed) {
             return promote;
         }
     }
@@ -1240,7 +1233,7 @@ promotes_block(struct mu_sched *sched, struct mu_sched_resource *resource,
     for (promote =
              mu_action_find(resource, mu_key(MU_VERB_PROMOTE), MU_STATE_NONE);
          promote; promote = mu_action_find_next(promote)) {
-        if (is_done(promote) && !promote->in_flight) {
+        if (mu_action_will_run(promote) && !promote->in_flight) {
             mu_action_clear(promote, MU_FLAG_RUNNABLE);
             mu_explain_record_blocker(sched, promote, blocker, NULL, false);
             colocate_block_dependents(sched, promote);
@@ -1309,7 +1302,7 @@ static bool
 is_planned(const struct mu_sched_action *action, enum mu_verb verb)
 {
     return action->verb == verb && action->resource &&
-           action->resource->kind == MU_RESOURCE_PRIMITIVE && is_done(action);
+           action->resource->kind == MU_RESOURCE_PRIMITIVE && mu_action_will_run(action);
 }
 
 static bool

@@ -174,10 +174,7 @@ planned_find(const struct mu_sched_resource *resource, enum mu_verb verb)
 {
     struct mu_sched_action *action = mu_action_find(resource, mu_key(verb), resource->assigned);
 
-    return action && !mu_action_has(action, MU_FLAG_OPTIONAL) &&
-                   mu_action_has(action, MU_FLAG_RUNNABLE)
-               ? action
-               : NULL;
+    return mu_action_will_run(action) ? action : NULL;
 }
 
 /* Returns whether an instance that was chosen for promotion will run unpromoted instead. */
@@ -201,7 +198,7 @@ stays_unpromoted(const struct mu_sched *sched, const struct mu_sched_resource *r
              (resource->role == MU_ROLE_UNPROMOTED && !resource->is_failed)));
 }
 
-/* Pacemaker leaves such an instance without any monitor. */
+/* The bare plan leaves such an instance without any monitor. */
 static void
 unpromoted_monitors_keep(struct mu_sched *sched, struct mu_sched_resource *resource)
 {
@@ -234,7 +231,7 @@ unpromoted_monitors_keep(struct mu_sched *sched, struct mu_sched_resource *resou
 }
 
 void
-mu_recurring_prune(struct mu_sched *sched)
+mu_recurring_keep_for_blocked(struct mu_sched *sched)
 {
     for (size_t i = 0; !(sched->flags & MU_SCHED_BARE) && i < sched->resources.count; i++) {
         if (stays_unpromoted(sched, sched->resources.items[i])) {

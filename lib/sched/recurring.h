@@ -27,7 +27,7 @@ void mu_recurring_act(struct mu_sched *sched,
 
 /* Keeps the monitors of the present role where the start or the promotion cannot run. Call it after
  * propagation. */
-void mu_recurring_prune(struct mu_sched *sched);
+void mu_recurring_keep_for_blocked(struct mu_sched *sched);
 
 /* Makes the action that ends the recurring operation of 'key'. */
 struct mu_sched_action *mu_recurring_cancel(struct mu_sched *sched,
