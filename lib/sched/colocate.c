@@ -864,7 +864,8 @@ mu_colocate_warn_of_conflicts(struct mu_sched *sched)
             mu_explain_warn(
                 sched, mu_text_make(sched->arena,
                                     "resources \"%s\" and \"%s\" are placed on %s in spite of \"%s\", "
-                                    "because colocations conflict; run \"muster configure verify\"",
+                                    "because colocations conflict; correct that constraint or those "
+                                    "that contradict it",
                                     one->dependent->id, one->primary->id,
                                     dependent == primary ? "the same node" : "different nodes",
                                     one->id));
