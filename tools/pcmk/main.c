@@ -191,7 +191,7 @@ int
 main(int argc, char **argv)
 {
     struct mu_tool tool = {
-        .timeout_ms = ANSWER_MS, .is_quiet = true, .is_peer = true};
+        .timeout_ms = ANSWER_MS, .is_quiet = true, .is_peer = true, .started_ms = mu_tool_now_ms()};
     const char *slash = argc > 0 ? strrchr(argv[0], '/') : NULL;
     const char *shadow = getenv("CIB_shadow");
     int code = MU_PCMK_USAGE;

@@ -392,8 +392,6 @@ mu_muster_restart_run(struct mu_tool *tool, int argc, char **argv)
                                    "while there are uncommitted changes: a "
                                    "restart acts on the running cluster");
     }
-    /* The timeout counts from this time, which crm_resource does not set. */
-    tool->started_ms = tool->started_ms ? tool->started_ms : mu_tool_now_ms();
     restart.until = mu_moment_text(tool, mu_tool_now_ms() + RESTART_LIMIT_MS);
     code = tool->is_dry_run ? mu_live_status(tool, &before) : settle(tool, &restart, &before);
     restart.before = before;
