@@ -80,6 +80,22 @@ START_TEST(a_silent_member_is_named_if_no_device_was_reported)
 }
 END_TEST
 
+START_TEST(a_level_needs_a_reply_for_each_device)
+{
+    json_t *machines =
+        json_pack("[{s:s, s:b, s:n}, {s:s, s:b, s:{s:[{s:s, s:s, s:i, s:i, s:s}]}}]", "node", "n1",
+                  "member", 1, "facts", "node", "n2", "member", 1, "facts", "fencing", "node", "n1",
+                  "device", "a", "level", 1, "level_size", 1 + _i, "state", "on");
+    json_t *nodes = mu_fence_answers_evaluate(machines);
+    const json_t *node = json_array_get(nodes, 0);
+
+    ck_assert_int_eq(json_is_true(json_object_get(node, "can_be_fenced")), _i == 0);
+    ck_assert_int_eq(json_is_string(json_object_get(node, "hint")), _i == 1);
+    json_decref(nodes);
+    json_decref(machines);
+}
+END_TEST
+
 /* The facts are text of another daemon: nothing in them may hurt. */
 START_TEST(what_is_no_answer_counts_as_none)
 {
@@ -152,6 +168,7 @@ main(void)
     tcase_add_test(tcase, one_whole_level_is_enough);
     tcase_add_test(tcase, what_is_no_answer_counts_as_none);
     tcase_add_test(tcase, a_silent_member_is_named_if_no_device_was_reported);
+    tcase_add_loop_test(tcase, a_level_needs_a_reply_for_each_device, 0, 2);
     tcase_add_loop_test(tcase, an_armed_node_fails_its_check_while_fencing_is_disabled, 0, 2);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);

@@ -238,6 +238,19 @@ method_check(struct check *check, const struct check_input *check_input,
     (void)json_array_append_new(check->ways, row);
 }
 
+/* Other nodes can check the rest of the level, and their replies can be missing. */
+static void
+level_size_add(struct check *check, const struct mu_fence_way *ways, uint32_t count, uint32_t level)
+{
+    json_t *row = json_array_get(check->ways, json_array_size(check->ways) - 1);
+    json_int_t size = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        size += ways[i].level == level;
+    }
+    (void)json_object_set_new(row, "level_size", json_integer(size));
+}
+
 static void
 hint_add(struct check *check, const struct check_input *check_input, const char *target)
 {
@@ -296,6 +309,7 @@ mu_fence_checks_start(struct mu_fence_checks *checks, const struct mu_state *sta
                 (ways[k].executor_id == 0 && state->members_count > 0 &&
                  state->members[0].node_id == node_id)) {
                 method_check(check, &check_input, &state->nodes[i], &ways[k]);
+                level_size_add(check, ways, count, ways[k].level);
             }
         }
         mu_arena_reset(&arena);

@@ -42,11 +42,12 @@ device_result_add(const json_t *target, const json_t *way, const char *by)
     const char *fault = device_problem_describe(way, mu_field_is_true(target, "member"));
 
     (void)json_array_append_new(json_object_get(target, "devices"),
-                                json_pack("{s:s?, s:I, s:s?, s:s?, s:b, s:s?, s:O*}", "device",
+                                json_pack("{s:s?, s:I, s:s?, s:s?, s:b, s:s?, s:O*, s:O*}", "device",
                                           mu_field_text(way, "device"), "level",
                                           device_fencing_level(way), "by", by, "state",
                                           mu_field_text(way, "state"), "good", !fault, "text",
-                                          fault, "lease", json_object_get(way, "lease")));
+                                          fault, "lease", json_object_get(way, "lease"),
+                                          "level_size", json_object_get(way, "level_size")));
 }
 
 /* Returns a new object that has, for the name of each machine, what all nodes have found out about
@@ -80,29 +81,46 @@ device_results_collect(const json_t *machines)
     return targets;
 }
 
-/* One level is enough, if all its devices are good. */
-static bool
-can_be_fenced(const json_t *ways)
+/* Returns how many devices of the level of 'way' have a result, or with 'is_good' a good one. */
+static json_int_t
+level_count(const json_t *ways, const json_t *way, bool is_good)
 {
-    const json_t *one;
     const json_t *other;
+    json_int_t count = 0;
     size_t i;
-    size_t k;
+
+    json_array_foreach(ways, i, other)
+    {
+        count += device_fencing_level(other) == device_fencing_level(way) &&
+                 (!is_good || mu_field_is_true(other, "good"));
+    }
+    return count;
+}
+
+/* From the worst to the best. */
+enum verdict { VERDICT_FAILED, VERDICT_UNCHECKED, VERDICT_PASSED };
+
+/* One level is enough, if all its devices are good. */
+static enum verdict
+devices_assess(const json_t *ways)
+{
+    enum verdict verdict = json_array_size(ways) > 0 ? VERDICT_FAILED : VERDICT_UNCHECKED;
+    const json_t *one;
+    size_t i;
 
     json_array_foreach(ways, i, one)
     {
-        bool is_good = true;
+        const json_int_t count = level_count(ways, one, false);
 
-        json_array_foreach(ways, k, other)
-        {
-            is_good = is_good && (device_fencing_level(other) != device_fencing_level(one) ||
-                                  mu_field_is_true(other, "good"));
+        if (level_count(ways, one, true) < count) {
+            continue;
         }
-        if (is_good) {
-            return true;
+        if (count >= mu_field_number(one, "level_size")) {
+            return VERDICT_PASSED;
         }
+        verdict = VERDICT_UNCHECKED;
     }
-    return false;
+    return verdict;
 }
 
 /* Returns a new string with the remedy for a node without a device, or null. */
@@ -154,11 +172,13 @@ mu_fence_answers_evaluate(const json_t *machines)
     {
         const char *name = mu_field_text_or(machine, "node", "");
         json_t *ways = json_object_get(json_object_get(targets, name), "devices");
+        const enum verdict verdict = devices_assess(ways);
 
         (void)json_array_append_new(
             nodes, json_pack("{s:s?, s:b, s:O, s:o*}", "node", mu_field_text(machine, "node"),
-                             "can_be_fenced", can_be_fenced(ways), "devices", ways, "hint",
-                             json_array_size(ways) ? NULL : missing_device_hint(sources, name)));
+                             "can_be_fenced", verdict == VERDICT_PASSED, "devices", ways, "hint",
+                             verdict == VERDICT_UNCHECKED ? missing_device_hint(sources, name)
+                                                          : NULL));
     }
     json_decref(sources);
     json_decref(targets);
