@@ -1009,12 +1009,14 @@ member_check(struct verify *verify, const struct mu_doc_element *constraint,
     if (resource &&
         mu_kinds_is_container(mu_kinds_of(mu_doc_parent(resource))) &&
         !mu_doc_is(mu_doc_parent(resource), "bundle")) {
+        const char *kind = mu_doc_name(mu_doc_parent(resource));
+        const char *parent = mu_doc_get(mu_doc_parent(resource), "id");
+
         mu_report_warning(verify->report, NULL, name,
                           "constraint \"%.80s\" refers to resource \"%.80s\", "
-                          "which is in %s \"%.80s\"; refer to that parent "
-                          "resource instead",
-                          name, id, mu_doc_name(mu_doc_parent(resource)),
-                          mu_doc_get(mu_doc_parent(resource), "id"));
+                          "which is part of %s \"%.80s\", so it can affect that whole %s; "
+                          "name \"%.80s\" in the constraint if you intend that",
+                          name, id, kind, parent, kind, parent);
     }
 }
 

@@ -244,6 +244,7 @@ threshold_text(const struct mu_why *why, const struct mu_plan_reason *reason)
     const char *whose =
         is_own ? "its" : mu_text_make(why->arena, "%s's", part_name(why, reason->other));
     const char *cause = cause_text(why, reason);
+    const char *expiry = "";
     struct mu_rule_date date;
 
     if (reason->numbers[0] < reason->numbers[1]) {
@@ -254,15 +255,14 @@ threshold_text(const struct mu_why *why, const struct mu_plan_reason *reason)
     }
     if (reason->until_ms != 0) {
         mu_rule_date_from(reason->until_ms / 1000, &date);
-        count = mu_text_make(why->arena, "%s, expires at %02d:%02d:%02dZ", count, date.hour,
-                             date.minute, date.second);
+        expiry = mu_text_make(why->arena, ", expires at %02d:%02d:%02dZ", date.hour, date.minute,
+                              date.second);
     }
-    /* One such failure bans the node, whatever the threshold. */
     if (*cause && reason->numbers[0] >= MU_SCORE_INFINITY && is_own) {
-        return mu_text_make(why->arena, "%s (fail count %s)", cause, count);
+        return mu_text_make(why->arena, "%s (this failure bans it there%s)", cause, expiry);
     }
-    return mu_text_make(why->arena, "%s fail count (%s) has reached migration-threshold%s%s",
-                        whose, count, *cause ? ": " : "", cause);
+    return mu_text_make(why->arena, "%s fail count (%s%s) has reached migration-threshold%s%s",
+                        whose, count, expiry, *cause ? ": " : "", cause);
 }
 
 /* What an operation that failed means for the place. */
@@ -523,9 +523,8 @@ dependent_text(const struct mu_why *why, const struct mu_plan_reason *reason,
     } else if (score >= 0) {
         wish = "prefers this node";
     }
-    return mu_text_make(why->arena, "%s %s keeps %s with it, and %s %s%s", of,
-                        reason->source, instance_name(why, reason->other),
-                        instance_name(why, reason->other), wish,
+    return mu_text_make(why->arena, "%s, which follows it through %s %s, %s%s",
+                        instance_name(why, reason->other), of, reason->source, wish,
                         mu_state_is_infinite(score)
                             ? ""
                             : mu_text_make(why->arena, " (%+d)", (int)score));

@@ -334,7 +334,10 @@ readiness_print(const json_t *readiness)
     const json_t *one;
     size_t i;
 
-    mu_output_format("Next failover: %s\n", mu_field_text(readiness, "state"));
+    mu_output_format("Next failover: %s%s\n", mu_field_text(readiness, "state"),
+                     mu_field_text_equals(readiness, "state", "unknown")
+                         ? " (no check has failed, but some have no current result)"
+                         : "");
     json_array_foreach(json_object_get(readiness, "areas"), i, one)
     {
         const char *command = mu_field_text(one, "command");
