@@ -140,7 +140,7 @@ class Case:
         is_ignoring = any(self.root.find(f".//lrm_rsc_op[@id='{one.get('id')}_last_failure_0']") is not None
                           for one in self.root.iterfind(".//op[@on-fail='ignore']/../.."))
         return (is_frozen or is_migrating or is_ignoring or b"restarted endlessly" in report
-                or '"prerequisite"' in json.dumps(self.answers))
+                or b"a group keeps them on the same node" in report or '"prerequisite"' in json.dumps(self.answers))
 
     def sums(self, answer):
         """Reasons against scores."""
