@@ -3,7 +3,9 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/digest.h"
+#include "base/text.h"
 #include "sched/converge.h"
 #include "sched/history.h"
 
@@ -13,11 +15,24 @@ name_digest(const char *name)
     return mu_digest_of(name, strlen(name)).low;
 }
 
+/* An old history numbers the instances of an anonymous clone, on each node in its own way. */
+static const struct mu_status_resource *
+history_find(const struct mu_snapshot *snapshot, const struct mu_action *action)
+{
+    const struct mu_status_node *node = &snapshot->status->nodes[action->node];
+    const struct mu_status_resource *history = mu_history_find(node, action->op.resource);
+
+    if (history || action->primitive == MU_PLAN_NONE) {
+        return history;
+    }
+    return MU_FIND(one, node->resources, node->resources_count,
+                   mu_text_is_instance(one->id, snapshot->config->resources[action->primitive].id));
+}
+
 static int32_t
 last_call_find(const struct mu_snapshot *snapshot, const struct mu_action *action)
 {
-    const struct mu_status_resource *history =
-        mu_history_find(&snapshot->status->nodes[action->node], action->op.resource);
+    const struct mu_status_resource *history = history_find(snapshot, action);
     int32_t call_id = 0;
 
     for (uint32_t i = 0; history && i < history->ops_count; i++) {
