@@ -39,6 +39,7 @@ NAMED = re.compile(r"\b(location|colocation|order|ticket|group|node|on|with|"
 KINDS = {"location", "colocation", "order", "ticket", "group"}
 # Seeds that had a false or evasive explanation, by cause.
 REGRESSIONS = (
+    891001011,  # A colocation would split a group.
     165814, 167254, 167261, 195913,  # A stop is blocked.
     140154, 195496, 195935,  # Fencing stops an unmanaged resource.
     165794, 167267, 167293, 172350,  # A start is blocked without a root cause.
