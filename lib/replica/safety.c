@@ -884,22 +884,26 @@ mu_safety_awaits_voter(const struct mu_state *state, const char *resource)
                       !mu_discovery_is_disabled(state->config, subject.primitive, node->name));
 }
 
+/* Returns a meta attribute of the primitive or of its nearest parent that has it, or null. */
+static const char *
+own_meta_of(const struct mu_state *state, uint32_t primitive, const char *name)
+{
+    const struct mu_rule_input input = {.now_ms = state->wall_ms};
+    const struct mu_config_resource *resources = state->config->resources;
+    const char *value = NULL;
+
+    for (uint32_t at = primitive; !value && at != MU_CONFIG_NONE; at = resources[at].parent) {
+        value = mu_config_lookup(&resources[at].meta, name, &input, NULL);
+    }
+    return value;
+}
+
 /* Disregards the defaults and the maintenance mode, which say nothing about one resource. */
 static bool
 is_itself_unmanaged(const struct mu_state *state, uint32_t primitive)
 {
-    const struct mu_rule_input input = {.now_ms = state->wall_ms};
-    const struct mu_config_resource *resources = state->config->resources;
-
-    for (uint32_t at = primitive; at != MU_CONFIG_NONE; at = resources[at].parent) {
-        const struct mu_config_blocks *meta = &resources[at].meta;
-
-        if (!mu_value_bool(mu_config_lookup(meta, "is-managed", &input, NULL), true) ||
-            mu_value_bool(mu_config_lookup(meta, "maintenance", &input, NULL), false)) {
-            return true;
-        }
-    }
-    return false;
+    return !mu_value_bool(own_meta_of(state, primitive, "is-managed"), true) ||
+           mu_value_bool(own_meta_of(state, primitive, "maintenance"), false);
 }
 
 /* This is how "muster unprotect" makes the cluster forget a service that keeps running. No node can
