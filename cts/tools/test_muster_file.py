@@ -284,6 +284,24 @@ class FileTest(OnFile):
         done = self.run_tool("simulate")
         self.assertIn("does not execute this plan", done.stderr, done.stdout)
 
+    def test_a_failure_that_is_ignored_elsewhere_keeps_a_running_resource(self):
+        primitive = WEB.replace("/>", '><operations><op id="m" name="monitor" interval="10s" on-fail="ignore"/>'
+                                      "</operations></primitive>")
+        ignored = ('<lrm_rsc_op id="web_last_failure_0" operation="monitor" call-id="4" rc-code="7" '
+                   'op-status="0" interval="10000" transition-key="1:1:0:x"/></lrm_resource>')
+        count = ('<transient_attributes id="2"><instance_attributes id="s"><nvpair id="c" '
+                 'name="fail-count-web#start_0" value="INFINITY"/></instance_attributes></transient_attributes><lrm ')
+        for operation, expected in (("start", "web runs on beta"), ("stop", "not on beta: its fail count")):
+            status = ((MEMBER % (1, "alpha", 1, "stop", 0, 0)).replace("</lrm_resource>", ignored)
+                      + (MEMBER % (2, "beta", 2, operation, 0, 0)).replace("<lrm ", count))
+            with open(self.path, "w", encoding="utf-8") as file:
+                file.write('<cib validate-with="pacemaker-3.9" have-quorum="1">' + (CONFIGURATION % (primitive, ""))
+                           .replace("<nodes/>", '<nodes><node id="1" uname="alpha"/><node id="2" uname="beta"/></nodes>')
+                           .replace("<crm_config/>", '<crm_config><cluster_property_set id="o"><nvpair id="f" '
+                                    'name="stonith-enabled" value="false"/></cluster_property_set></crm_config>')
+                           + f"<status>{status}</status></cib>")
+            self.assertIn(expected, self.good("why", "web"))
+
     @needs_agents
     def test_the_recommended_timeout_is_that_of_the_check_level(self):
         for level, is_short in (((), False), (("OCF_CHECK_LEVEL=10",), False), (("OCF_CHECK_LEVEL=20",), True)):

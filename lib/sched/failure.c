@@ -291,6 +291,10 @@ mu_failure_is_ignored(const struct mu_sched *sched, const struct mu_sched_resour
     if (sched->flags & MU_SCHED_BARE) {
         return resource->is_failure_ignored;
     }
+    /* An imported state, or one of release 0.4, can have a resource on a node past its threshold. */
+    if (resource->is_failure_ignored && !resource->is_failed && mu_state_runs_on(resource, node)) {
+        return true;
+    }
     return MU_ANY(one, at->ignored.items, at->ignored.count,
                   *one == resource || (!resource->is_unique && (*one)->config == resource->config));
 }
