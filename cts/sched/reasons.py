@@ -40,6 +40,7 @@ KINDS = {"location", "colocation", "order", "ticket", "group"}
 # Seeds that had a false or evasive explanation, by cause.
 REGRESSIONS = (
     891001011,  # A colocation would split a group.
+    892002896,  # A clone instance has an ignored failure.
     165814, 167254, 167261, 195913,  # A stop is blocked.
     140154, 195496, 195935,  # Fencing stops an unmanaged resource.
     165794, 167267, 167293, 172350,  # A start is blocked without a root cause.
@@ -138,8 +139,8 @@ class Case:
         is_frozen = self.root.get("have-quorum") in ("0", "false") and \
             self.root.find(".//nvpair[@name='no-quorum-policy'][@value='freeze']") is not None
         is_migrating = self.root.find(".//lrm_rsc_op[@operation='migrate_to'][@rc-code='0']") is not None
-        is_ignoring = any(self.root.find(f".//lrm_rsc_op[@id='{one.get('id')}_last_failure_0']") is not None
-                          for one in self.root.iterfind(".//op[@on-fail='ignore']/../.."))
+        text = ET.tostring(self.root, encoding="unicode")
+        is_ignoring = "fail-count-" in text and re.search('(on-fail=|"on-fail" value=)"ignore"', text) is not None
         return (is_frozen or is_migrating or is_ignoring or b"restarted endlessly" in report
                 or b"a group keeps them on the same node" in report or '"prerequisite"' in json.dumps(self.answers))
 
