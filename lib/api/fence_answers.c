@@ -41,13 +41,12 @@ device_result_add(const json_t *target, const json_t *way, const char *by)
 {
     const char *fault = device_problem_describe(way, mu_field_is_true(target, "member"));
 
-    (void)json_array_append_new(json_object_get(target, "devices"),
-                                json_pack("{s:s?, s:I, s:s?, s:s?, s:b, s:s?, s:O*, s:O*}", "device",
-                                          mu_field_text(way, "device"), "level",
-                                          device_fencing_level(way), "by", by, "state",
-                                          mu_field_text(way, "state"), "good", !fault, "text",
-                                          fault, "lease", json_object_get(way, "lease"),
-                                          "level_size", json_object_get(way, "level_size")));
+    (void)json_array_append_new(
+        json_object_get(target, "devices"),
+        json_pack("{s:s?, s:I, s:s?, s:s?, s:b, s:s?, s:O*, s:O*}", "device",
+                  mu_field_text(way, "device"), "level", device_fencing_level(way), "by", by,
+                  "state", mu_field_text(way, "state"), "good", !fault, "text", fault, "lease",
+                  json_object_get(way, "lease"), "level_size", json_object_get(way, "level_size")));
 }
 
 /* Returns a new object that has, for the name of each machine, what all nodes have found out about
@@ -175,10 +174,10 @@ mu_fence_answers_evaluate(const json_t *machines)
         const enum verdict verdict = devices_assess(ways);
 
         (void)json_array_append_new(
-            nodes, json_pack("{s:s?, s:b, s:O, s:o*}", "node", mu_field_text(machine, "node"),
-                             "can_be_fenced", verdict == VERDICT_PASSED, "devices", ways, "hint",
-                             verdict == VERDICT_UNCHECKED ? missing_device_hint(sources, name)
-                                                          : NULL));
+            nodes,
+            json_pack("{s:s?, s:b, s:O, s:o*}", "node", mu_field_text(machine, "node"),
+                      "can_be_fenced", verdict == VERDICT_PASSED, "devices", ways, "hint",
+                      verdict == VERDICT_UNCHECKED ? missing_device_hint(sources, name) : NULL));
     }
     json_decref(sources);
     json_decref(targets);

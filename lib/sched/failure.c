@@ -277,7 +277,7 @@ void
 mu_failure_ignore(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node)
 {
     resource->is_failure_ignored = true;
-    *mu_vec_add(sched->arena, &sched->nodes[node].ignored) = resource;
+    *mu_vec_add(sched->arena, &sched->nodes[node].ignored) = resource->index;
 }
 
 /* The bare plan asks the instance. But the history of an anonymous clone belongs to another
@@ -291,12 +291,14 @@ mu_failure_is_ignored(const struct mu_sched *sched, const struct mu_sched_resour
     if (sched->flags & MU_SCHED_BARE) {
         return resource->is_failure_ignored;
     }
-    /* An imported state, or one of release 0.4, can have a resource on a node past its threshold. */
+    /* Pacemaker and release 0.4 can have started it on a node past its threshold. */
     if (resource->is_failure_ignored && !resource->is_failed && mu_state_runs_on(resource, node)) {
         return true;
     }
-    return MU_ANY(one, at->ignored.items, at->ignored.count,
-                  *one == resource || (!resource->is_unique && (*one)->config == resource->config));
+    return MU_ANY(
+        one, at->ignored.items, at->ignored.count,
+        *one == resource->index ||
+            (!resource->is_unique && sched->resources.items[*one]->config == resource->config));
 }
 
 bool

@@ -512,7 +512,7 @@ struct mu_sched_node {
     const char *standby_cause; /* What failed there with on-fail=standby. */
     const struct mu_sched_replica *replica; /* The replica that it is inside of, or null. */
     MU_VEC(struct mu_sched_resource *) running;
-    MU_VEC(struct mu_sched_resource *) ignored; /* Those whose failure there is ignored. */
+    MU_VEC(uint32_t) ignored; /* The indexes of the resources whose failure there is ignored. */
 };
 
 /* What decides between nodes with equal scores. It is apart from the node, because each placement
