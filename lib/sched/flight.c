@@ -226,14 +226,37 @@ conflicts_order(struct mu_sched *sched, struct mu_sched_action *flying)
 
         if (other != flying && !other->in_flight &&
             (is_conflicting(other->verb) || is_monitor ||
-             other->verb == MU_VERB_DELETE)) {
+             other->verb == MU_VERB_DELETE || other->verb == MU_VERB_NOTIFY)) {
             (void)mu_order_edge(sched, flying, other, MU_ORDER_ORDERED);
         }
     }
 }
 
+/* The moments at which a flight can become an action. */
+enum phase {
+    PHASE_BEFORE_PROPAGATION,
+    PHASE_AFTER_PROPAGATION,
+    PHASE_LAST, /* The plan undoes it, so it cannot also be the action that repeats it. */
+};
+
+/* Returns whether the plan undoes the start or promotion 'action', or still might. */
+static bool
+is_undone(const struct mu_sched_action *action, enum phase phase)
+{
+    const struct mu_sched_action *inverse =
+        action->verb == MU_VERB_START || action->verb == MU_VERB_PROMOTE
+            ? mu_action_find(action->resource,
+                             mu_key(action->verb == MU_VERB_START ? MU_VERB_STOP : MU_VERB_DEMOTE),
+                             action->node)
+            : NULL;
+
+    return inverse && !mu_action_has(inverse, MU_FLAG_PSEUDO) &&
+           (mu_action_will_run(inverse) ||
+            (phase == PHASE_BEFORE_PROPAGATION && mu_action_has(action, MU_FLAG_OPTIONAL)));
+}
+
 static void
-flight_act(struct mu_sched *sched, const struct mu_status_flight *flight)
+flight_act(struct mu_sched *sched, const struct mu_status_flight *flight, enum phase phase)
 {
     enum mu_verb verb = mu_action_verb_of(flight->op.name);
     struct mu_sched_resource *resource =
@@ -254,12 +277,16 @@ flight_act(struct mu_sched *sched, const struct mu_status_flight *flight)
         return;
     }
     action = mu_action_find(resource, key, flight->node);
-    if (!action || action->in_flight) {
+    if (phase != PHASE_LAST && action && !action->in_flight && is_undone(action, phase)) {
+        *mu_vec_add(sched->arena, &sched->open_flights) = *flight;
+        return;
+    }
+    if (!action || action->in_flight || phase == PHASE_LAST) {
         action = mu_action_new(sched, resource, key, flight->node);
     }
     action->in_flight = flight->op_id;
-    action->flags |= MU_FLAG_RUNNABLE | MU_FLAG_ALWAYS;
-    action->flags &= ~(uint32_t)(MU_FLAG_OPTIONAL | MU_FLAG_PSEUDO);
+    mu_action_set(action, MU_FLAG_RUNNABLE | MU_FLAG_ALWAYS);
+    mu_action_clear(action, MU_FLAG_OPTIONAL | MU_FLAG_PSEUDO);
     if (verb == MU_VERB_MONITOR && flight->op.interval_ms == 0) {
         struct mu_sched_resource *clone = mu_state_clone_of(resource);
 
@@ -280,9 +307,31 @@ mu_flight_act(struct mu_sched *sched)
 
         if (flight->node < sched->nodes_count && !is_fencing(flight) &&
             !is_lost(sched, flight)) {
-            flight_act(sched, flight);
+            flight_act(sched, flight, PHASE_BEFORE_PROPAGATION);
         }
     }
+}
+
+/* Returns whether any flight has become an action. */
+static bool
+open_flights_act(struct mu_sched *sched, enum phase phase)
+{
+    const size_t count = sched->open_flights.count;
+
+    /* A flight that stays open takes a position that has been read already. */
+    sched->open_flights.count = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct mu_status_flight flight = sched->open_flights.items[i];
+
+        flight_act(sched, &flight, phase);
+    }
+    return sched->open_flights.count < count;
+}
+
+bool
+mu_flight_act_on_kept(struct mu_sched *sched)
+{
+    return open_flights_act(sched, PHASE_AFTER_PROPAGATION);
 }
 
 void
@@ -291,6 +340,7 @@ mu_flight_release(struct mu_sched *sched)
     if (sched->status->flights_count == 0) {
         return;
     }
+    (void)open_flights_act(sched, PHASE_LAST);
     for (size_t i = 0; i < sched->actions.count; i++) {
         struct mu_sched_action *action = sched->actions.items[i];
 

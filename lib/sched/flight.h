@@ -8,7 +8,8 @@
  * is assumed to succeed; it is an action of the new plan that nothing comes
  * before. What the new plan wants otherwise comes after it.
  *
- * Invariant: an action in flight has no edges into it. */
+ * Invariants: an action in flight has no edges into it. Orderings restart or stop a resource that
+ * is starting exactly as they would once it has started; the same holds for a promotion. */
 
 #include "sched/state.h"
 
@@ -17,10 +18,16 @@
 void mu_flight_read(struct mu_sched *sched);
 
 /* Turns what is in flight into actions of the plan, with its orderings. Called
- * when all other actions exist, before orderings become edges. */
+ * when all other actions exist, before orderings become edges. A start or a promotion stays open,
+ * so that the propagation treats it as complete. */
 void mu_flight_act(struct mu_sched *sched);
 
-/* Drops the edges into actions that are in flight. */
+/* Turns the open flights that the plan does not undo into actions. Returns whether there were any,
+ * which requires another propagation. */
+bool mu_flight_act_on_kept(struct mu_sched *sched);
+
+/* Puts the remaining open flights before the actions that undo them, and drops the edges into
+ * actions that are in flight. */
 void mu_flight_release(struct mu_sched *sched);
 
 #endif /* MU_SCHED_FLIGHT_H */

@@ -7,6 +7,7 @@
 #include "sched/bundle.h"
 #include "sched/colocate.h"
 #include "sched/explain.h"
+#include "sched/flight.h"
 #include "sched/instance.h"
 #include "sched/order.h"
 #include "sched/probe.h"
@@ -1374,6 +1375,9 @@ mu_propagate_run(struct mu_sched *sched)
     everything_update(sched);
     sched->is_blocking_only = false;
     everything_update(sched);
+    if (mu_flight_act_on_kept(sched)) {
+        everything_update(sched);
+    }
     while (!(sched->flags & MU_SCHED_BARE) && promotions_restore(sched)) {
         everything_update(sched);
     }

@@ -607,6 +607,7 @@ struct mu_sched {
                                    place and one more. */
     MU_VEC(struct mu_sched_action *) fences;
     MU_VEC(struct mu_sched_action *) queue;
+    MU_VEC(struct mu_status_flight) open_flights; /* No action stands for them yet; see flight.h. */
     MU_VEC(struct mu_sched_action *) checks; /* Deferred re-probes. */
     MU_VEC(struct mu_sched_action *) probe_sets;
     struct mu_sched_action *probe_set_gate; /* Or null. */
