@@ -414,7 +414,7 @@ START_TEST(stopped_without_a_place_is_a_problem_with_its_reason)
     one = find(json_object_get(answer, "problems"), "what", "web");
     ck_assert_str_eq(text_of(one, "text"), "stopped: no node may run it");
     ck_assert_str_eq(text_of(one, "next"),
-                     "no automatic recovery; for details, run: muster why web");
+                     "no recovery is planned; for details, run: muster why web");
     ck_assert_str_eq(text_of(answer, "health"), "outage");
     json_decref(answer);
 }
@@ -630,6 +630,38 @@ fail_web(void)
 
 /* A failure that the cluster has mended stays visible, but nobody need get up
  * for it. */
+START_TEST(an_ignored_failure_is_not_called_recovered)
+{
+    json_t *answer;
+
+    fail_web();
+    place("web", NULL, 0, 0, NULL);
+    before[0].is_failure_ignored = true;
+    answer = mu_show_status(&sight, &arena);
+    ck_assert_str_eq(text_of(find(json_object_get(answer, "problems"), "what", "web"), "next"),
+                     "running on node1; on-fail=ignore prevents a recovery");
+    json_decref(answer);
+}
+END_TEST
+
+START_TEST(a_dependent_has_the_retry_of_what_blocks_it)
+{
+    static struct mu_plan_instance instances[] = {
+        {.id = "web", .parent = MU_PLAN_NONE, .reason_first = MU_PLAN_NONE, .blocker = 1},
+        {.id = "files", .retry_node = 1, .retry_ms = 1}};
+    json_t *answer;
+
+    place("web", NULL, MU_PLAN_NONE, MU_PLAN_NONE, "waiting for files");
+    plan.instances = instances;
+    plan.instances_count = 2;
+    answer = mu_show_status(&sight, &arena);
+    ck_assert_ptr_nonnull(
+        strstr(text_of(find(json_object_get(answer, "problems"), "what", "web"), "next"),
+               "waiting for files; the next retry is on node2"));
+    json_decref(answer);
+}
+END_TEST
+
 START_TEST(recovered_failure_is_a_notice_and_the_cluster_healthy)
 {
     const json_t *one;
@@ -1727,6 +1759,8 @@ main(void)
     tcase_add_test(tcase, what_devices_answered_is_told_before_it_matters);
     tcase_add_test(tcase, clone_instances_are_entries_of_their_own);
     tcase_add_test(tcase, what_is_not_where_it_is_wanted_has_a_reason);
+    tcase_add_test(tcase, an_ignored_failure_is_not_called_recovered);
+    tcase_add_test(tcase, a_dependent_has_the_retry_of_what_blocks_it);
     tcase_add_test(tcase, stopped_without_a_place_is_a_problem_with_its_reason);
     tcase_add_test(tcase, what_the_plan_brings_up_is_no_problem);
     tcase_add_test(tcase, a_node_that_hears_nothing_says_so);

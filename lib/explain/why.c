@@ -1111,6 +1111,13 @@ unpromoted_text(const struct mu_why *why, uint32_t instance, uint32_t whole)
                               why_score_text(why, about->promotion));
 }
 
+static bool
+is_promotion_blocked(const struct mu_plan_instance *about)
+{
+    return about->blocked && about->role_after == MU_ROLE_PROMOTED &&
+           about->role_before != MU_ROLE_PROMOTED && !is_left_alone(about);
+}
+
 const char *
 mu_why_promotion(const struct mu_why *why, uint32_t instance)
 {
@@ -1119,6 +1126,9 @@ mu_why_promotion(const struct mu_why *why, uint32_t instance)
 
     if (is_left_alone(about)) {
         return about->is_blocked ? "it is blocked" : mu_why_kept(why, instance);
+    }
+    if (is_promotion_blocked(about)) {
+        return about->blocked;
     }
     return about->role_after == MU_ROLE_PROMOTED
                ? promoted_text(why, whole)
@@ -1134,6 +1144,10 @@ promotion_add(const struct mu_why *why, uint32_t instance)
 
     if (role != MU_ROLE_PROMOTED && role != MU_ROLE_UNPROMOTED) {
         return "";
+    }
+    if (is_promotion_blocked(about)) {
+        return mu_text_make(why->arena, "; it would be promoted because %s",
+                            promoted_text(why, whole_of(why, instance)));
     }
     return mu_text_make(why->arena, "; it %s because %s",
                         role != MU_ROLE_PROMOTED ? "is not promoted"

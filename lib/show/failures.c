@@ -121,11 +121,21 @@ mu_failures_describe_retry(const struct mu_status_context *context,
                            const struct mu_tree_item *instance, struct mu_arena *arena)
 {
     const struct mu_why why = {arena, context->snapshot, context->plan};
-    const char *text = instance->after && instance->after->index < context->plan->instances_count
-                           ? mu_why_retry(&why, instance->after->index)
-                           : "";
+    const struct mu_plan_instance *all = context->plan->instances;
+    const uint32_t own = instance->after ? instance->after->index : MU_PLAN_NONE;
+    uint32_t blocker;
 
-    return *text ? text : NULL;
+    if (own >= context->plan->instances_count) {
+        return NULL;
+    }
+    if (all[own].retry_ms != 0) {
+        return mu_why_retry(&why, own);
+    }
+    blocker = all[own].blocker;
+    return blocker != MU_PLAN_NONE && all[blocker].retry_ms != 0
+               ? mu_text_make(arena, "waiting for %s; %s", all[blocker].id,
+                              mu_why_retry(&why, blocker))
+               : NULL;
 }
 
 const char *
@@ -329,7 +339,9 @@ recovery_describe(const struct report *report, const struct mu_tree_item *instan
         return mu_text_make(report->arena, "%s, but degraded", place);
     }
     if (mark->phase != MU_SERIES_HOLDING && mark->phase != MU_SERIES_SUSPECT) {
-        return mu_text_make(report->arena, "recovered: %s", place);
+        return instance->is_failure_ignored
+                   ? mu_text_make(report->arena, "%s; on-fail=ignore prevents a recovery", place)
+                   : mu_text_make(report->arena, "recovered: %s", place);
     }
     if (mark->is_loop && mark->is_here && instance->index != MU_CONFIG_NONE) {
         const char *id = snapshot->config->resources[instance->index].id;

@@ -15,7 +15,7 @@
 struct mu_diagnostics mu_failures_list(const struct mu_status_context *context,
                                        const struct mu_tree *tree, struct mu_arena *arena);
 
-/* Returns where and when the stopped 'instance' is retried, or null. */
+/* Returns where and when the stopped 'instance', or what blocks it, is retried; or null. */
 const char *mu_failures_describe_retry(const struct mu_status_context *context,
                                        const struct mu_tree_item *instance, struct mu_arena *arena);
 

@@ -802,8 +802,9 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
     if (retry) {
         return retry;
     }
-    return mu_text_make(report->arena, "no automatic recovery%s; for details, run: muster why %s",
-                        is_stopped_by_quorum(report) ? " without quorum" : "",
+    return mu_text_make(report->arena, "%s; for details, run: muster why %s",
+                        is_stopped_by_quorum(report) ? "no automatic recovery without quorum"
+                                                     : "no recovery is planned",
                         instance->resource);
 }
 
@@ -900,9 +901,10 @@ add_vacant(struct report *report)
                                             "no instance is promoted%s%s",
                                             *reasons ? "; " : "", reasons),
                     .detail = mu_text_make(report->arena,
-                                           "the resource agent sets the "
-                                           "promotion scores; for details, "
-                                           "run: muster why %s",
+                                           "%sfor details, run: muster why %s",
+                                           mu_vacancy_is_blocked(report->sight, report->tree, one)
+                                               ? ""
+                                               : "the resource agent sets the promotion scores; ",
                                            one->id)});
         }
     }

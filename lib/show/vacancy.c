@@ -69,6 +69,23 @@ mu_vacancy_has_planned_promotion(const struct mu_tree *tree, const struct mu_tre
     return false;
 }
 
+bool
+mu_vacancy_is_blocked(const struct mu_status_context *context, const struct mu_tree *tree,
+                      const struct mu_tree_item *clone)
+{
+    const struct mu_plan *plan = context->plan;
+
+    for (uint32_t i = 0; i < tree->instances_count; i++) {
+        const struct mu_tree_item *one = tree->instances[i];
+
+        if (one->after && one->after->index < plan->instances_count && is_within(one, clone) &&
+            plan->instances[one->after->index].role_after == MU_ROLE_PROMOTED) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const char *
 mu_vacancy_explain(struct mu_arena *arena, const struct mu_status_context *context,
                    const struct mu_tree *tree, const struct mu_tree_item *clone)

@@ -15,6 +15,10 @@ bool mu_vacancy_exists(const struct mu_status_context *context, const struct mu_
 /* Returns whether the plan promotes an instance of 'clone'. */
 bool mu_vacancy_has_planned_promotion(const struct mu_tree *tree, const struct mu_tree_item *clone);
 
+/* For a clone without a planned promotion, returns whether an instance has been chosen for one. */
+bool mu_vacancy_is_blocked(const struct mu_status_context *context, const struct mu_tree *tree,
+                           const struct mu_tree_item *clone);
+
 /* Returns why each instance is not promoted, as in "node1: its score for promotion, ...". */
 const char *mu_vacancy_explain(struct mu_arena *arena, const struct mu_status_context *context,
                                const struct mu_tree *tree, const struct mu_tree_item *clone);
