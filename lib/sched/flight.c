@@ -239,20 +239,25 @@ enum phase {
     PHASE_LAST, /* The plan undoes it, so it cannot also be the action that repeats it. */
 };
 
-/* Returns whether the plan undoes the start or promotion 'action', or still might. */
+/* Returns whether the plan undoes what 'action' brings about, or still might. */
 static bool
 is_undone(const struct mu_sched_action *action, enum phase phase)
 {
-    const struct mu_sched_action *inverse =
-        action->verb == MU_VERB_START || action->verb == MU_VERB_PROMOTE
-            ? mu_action_find(action->resource,
-                             mu_key(action->verb == MU_VERB_START ? MU_VERB_STOP : MU_VERB_DEMOTE),
-                             action->node)
-            : NULL;
+    const bool is_early = phase == PHASE_BEFORE_PROPAGATION;
+    const struct mu_sched_action *inverse;
 
+    /* A migration that cannot continue becomes a stop on both nodes. */
+    if (action->verb == MU_VERB_MIGRATE_FROM) {
+        return is_early || !mu_action_has(action, MU_FLAG_RUNNABLE);
+    }
+    if (action->verb != MU_VERB_START && action->verb != MU_VERB_PROMOTE) {
+        return false;
+    }
+    inverse = mu_action_find(action->resource,
+                             mu_key(action->verb == MU_VERB_START ? MU_VERB_STOP : MU_VERB_DEMOTE),
+                             action->node);
     return inverse && !mu_action_has(inverse, MU_FLAG_PSEUDO) &&
-           (mu_action_will_run(inverse) ||
-            (phase == PHASE_BEFORE_PROPAGATION && mu_action_has(action, MU_FLAG_OPTIONAL)));
+           (mu_action_will_run(inverse) || (is_early && mu_action_has(action, MU_FLAG_OPTIONAL)));
 }
 
 static void
@@ -278,7 +283,7 @@ flight_act(struct mu_sched *sched, const struct mu_status_flight *flight, enum p
     }
     action = mu_action_find(resource, key, flight->node);
     if (phase != PHASE_LAST && action && !action->in_flight && is_undone(action, phase)) {
-        *mu_vec_add(sched->arena, &sched->open_flights) = *flight;
+        *mu_vec_add(sched->arena, &sched->open_flights) = (struct mu_open_flight){flight, action};
         return;
     }
     if (!action || action->in_flight || phase == PHASE_LAST) {
@@ -312,26 +317,62 @@ mu_flight_act(struct mu_sched *sched)
     }
 }
 
-/* Returns whether any flight has become an action. */
+/* Marks the actions that follow an open flight that is about to be kept. */
+static const bool *
+followers_mark(struct mu_sched *sched)
+{
+    bool *is_follower = mu_arena_new(sched->arena, bool, sched->actions.count);
+    MU_VEC(uint32_t) stack = {0};
+
+    for (size_t i = 0; i < sched->open_flights.count; i++) {
+        const struct mu_sched_action *action = sched->open_flights.items[i].action;
+
+        if (!is_undone(action, PHASE_AFTER_PROPAGATION)) {
+            *mu_vec_add(sched->arena, &stack) = action->index;
+        }
+    }
+    while (stack.count > 0) {
+        const struct mu_sched_action *action = sched->actions.items[stack.items[--stack.count]];
+
+        for (const struct mu_edge *edge = action->after; edge; edge = edge->next_after) {
+            if (edge->flags != 0 && !is_follower[edge->then->index]) {
+                is_follower[edge->then->index] = true;
+                *mu_vec_add(sched->arena, &stack) = edge->then->index;
+            }
+        }
+    }
+    return is_follower;
+}
+
+/* Leaves open what 'is_skipped' marks, if that is not null. Returns whether any flight has become
+ * an action. */
 static bool
-open_flights_act(struct mu_sched *sched, enum phase phase)
+open_flights_act(struct mu_sched *sched, enum phase phase, const bool *is_skipped)
 {
     const size_t count = sched->open_flights.count;
 
     /* A flight that stays open takes a position that has been read already. */
     sched->open_flights.count = 0;
     for (size_t i = 0; i < count; i++) {
-        const struct mu_status_flight flight = sched->open_flights.items[i];
+        const struct mu_open_flight open = sched->open_flights.items[i];
 
-        flight_act(sched, &flight, phase);
+        if (is_skipped && is_skipped[open.action->index]) {
+            *mu_vec_add(sched->arena, &sched->open_flights) = open;
+        } else {
+            flight_act(sched, open.flight, phase);
+        }
     }
     return sched->open_flights.count < count;
 }
 
+/* A flight that is kept can imply the restart of one that follows it, so that one is decided later.
+ * In a loop of orderings, each follows another. */
 bool
 mu_flight_act_on_kept(struct mu_sched *sched)
 {
-    return open_flights_act(sched, PHASE_AFTER_PROPAGATION);
+    return (sched->open_flights.count > 1 &&
+            open_flights_act(sched, PHASE_AFTER_PROPAGATION, followers_mark(sched))) ||
+           open_flights_act(sched, PHASE_AFTER_PROPAGATION, NULL);
 }
 
 void
@@ -340,7 +381,7 @@ mu_flight_release(struct mu_sched *sched)
     if (sched->status->flights_count == 0) {
         return;
     }
-    (void)open_flights_act(sched, PHASE_LAST);
+    (void)open_flights_act(sched, PHASE_LAST, NULL);
     for (size_t i = 0; i < sched->actions.count; i++) {
         struct mu_sched_action *action = sched->actions.items[i];
 

@@ -9,7 +9,8 @@
  * before. What the new plan wants otherwise comes after it.
  *
  * Invariants: an action in flight has no edges into it. Orderings restart or stop a resource that
- * is starting exactly as they would once it has started; the same holds for a promotion. */
+ * is starting exactly as they would once it has started; the same holds for a promotion, and for
+ * the arrival of a live migration. */
 
 #include "sched/state.h"
 
@@ -18,12 +19,12 @@
 void mu_flight_read(struct mu_sched *sched);
 
 /* Turns what is in flight into actions of the plan, with its orderings. Called
- * when all other actions exist, before orderings become edges. A start or a promotion stays open,
- * so that the propagation treats it as complete. */
+ * when all other actions exist, before orderings become edges. A start, promotion or arrival stays
+ * open, so that the propagation can undo it. */
 void mu_flight_act(struct mu_sched *sched);
 
-/* Turns the open flights that the plan does not undo into actions. Returns whether there were any,
- * which requires another propagation. */
+/* Turns open flights that the plan does not undo into actions. Returns whether there were any, which
+ * requires another propagation and another call. */
 bool mu_flight_act_on_kept(struct mu_sched *sched);
 
 /* Puts the remaining open flights before the actions that undo them, and drops the edges into

@@ -1375,7 +1375,7 @@ mu_propagate_run(struct mu_sched *sched)
     everything_update(sched);
     sched->is_blocking_only = false;
     everything_update(sched);
-    if (mu_flight_act_on_kept(sched)) {
+    while (mu_flight_act_on_kept(sched)) {
         everything_update(sched);
     }
     while (!(sched->flags & MU_SCHED_BARE) && promotions_restore(sched)) {

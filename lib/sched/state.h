@@ -167,6 +167,12 @@ struct mu_edge {
     struct mu_edge *next_same;   /* Next older of these two, if indexed. */
 };
 
+/* An operation in flight for which no action stands yet; see flight.h. */
+struct mu_open_flight {
+    const struct mu_status_flight *flight;
+    const struct mu_sched_action *action; /* The ordinary action with the same effect. */
+};
+
 /* What is concluded about a group or clone from the flags of its parts. */
 struct mu_part {
     uint32_t changes; /* Good while the resource has this number; 0: never. */
@@ -607,7 +613,7 @@ struct mu_sched {
                                    place and one more. */
     MU_VEC(struct mu_sched_action *) fences;
     MU_VEC(struct mu_sched_action *) queue;
-    MU_VEC(struct mu_status_flight) open_flights; /* No action stands for them yet; see flight.h. */
+    MU_VEC(struct mu_open_flight) open_flights;
     MU_VEC(struct mu_sched_action *) checks; /* Deferred re-probes. */
     MU_VEC(struct mu_sched_action *) probe_sets;
     struct mu_sched_action *probe_set_gate; /* Or null. */
