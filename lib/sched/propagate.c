@@ -1325,10 +1325,13 @@ promotions_restore(struct mu_sched *sched)
     bool is_changed = false;
 
     for (size_t i = 0; i < sched->actions.count; i++) {
-        struct mu_sched_action *demote = sched->actions.items[i];
+        const struct mu_sched_action *down = sched->actions.items[i];
+        /* The stop does not wait for a demotion that another ordering blocks. */
+        const bool ends_role = is_planned(down, MU_VERB_DEMOTE) ||
+                               (is_planned(down, MU_VERB_STOP) && down->node == down->resource->assigned);
         struct mu_sched_action *promote =
-            is_planned(demote, MU_VERB_DEMOTE) && demote->resource->next_role == MU_ROLE_PROMOTED
-                ? mu_action_find(demote->resource, mu_key(MU_VERB_PROMOTE), demote->resource->assigned)
+            ends_role && down->resource->next_role == MU_ROLE_PROMOTED
+                ? mu_action_find(down->resource, mu_key(MU_VERB_PROMOTE), down->resource->assigned)
                 : NULL;
 
         if (promote && mu_action_has(promote, MU_FLAG_OPTIONAL)) {
