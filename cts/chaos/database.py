@@ -124,6 +124,18 @@ class Database(Client):
         require_rows(self.find_primary(), expected, rows)
         return True
 
+    def break_replication(self, node: str) -> bool:
+        """Only a synchronous standby fails silently. The agent never compares positions, so it would
+        record any other as synchronous, without its last rows, until wal_sender_timeout expires.
+        No cluster manager can tell that record from a true one."""
+        is_synchronous = node in self.find_standbys("sync")
+        if self.shell(node, f"ip route replace blackhole {ADDRESS}") is None:
+            return False
+        if not is_synchronous:
+            self.query("select pg_terminate_backend(pid) from pg_stat_replication"
+                       f" where application_name = '{node}'")
+        return True
+
     def is_locked_out(self, node: str) -> bool:
         return bool(self.lab.files(node, LOCK)) and not self.lab.processes(node, "bin/postgres ")
 
@@ -240,7 +252,7 @@ class Operator:
         if kind == "break":
             if node == primary:
                 node = self.choices.choice([one for one in self.lab.nodes if one != primary])
-            if self.database.shell(node, f"ip route replace blackhole {ADDRESS}") is not None:
+            if self.database.break_replication(node):
                 self.note("replication breaks", node)
         else:
             nodes = {"all": self.lab.nodes, "primary": [primary or node], "any": [node]}[kind]
