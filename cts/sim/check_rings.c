@@ -102,6 +102,18 @@ has_received_more(const struct mu_sim *sim, uint32_t node, uint32_t other)
             state->proposal.index > mu_state_sequence(less));
 }
 
+/* A cold start that lost quorum before it was confirmed might have loaded a mere proposal. The disk
+ * of 'node' can hold the committed rival, and no HELLO shows whether the two are the same. */
+static bool
+may_have_rival(const struct mu_sim *sim, uint32_t node, uint32_t other)
+{
+    const struct mu_state *state = mu_core_get_state(sim->nodes[other].core);
+    const struct mu_check_stored *stored = sim->checks.stored;
+
+    return state->is_unconfirmed && !state->is_quorate &&
+           stored[node].index == mu_state_sequence(state) && stored[node].epoch > stored[other].epoch;
+}
+
 /* A joiner can receive the state of a dead daemon while its own HELLO is in transit. No peer can
  * know of that state, and the result is the same as if the daemon had died a moment earlier. */
 static bool
@@ -161,7 +173,7 @@ mu_check_rings_sent(struct mu_sim *sim, uint32_t node, struct mu_span bytes)
 
         if (is_known && are_together(sim, node, other) && has_newest(sim, other) &&
             !has_just_received_state(sim, other) && (view.is_cold || is_choosing(sim, other)) &&
-            !has_received_more(sim, node, other)) {
+            !has_received_more(sim, node, other) && !may_have_rival(sim, node, other)) {
             cold->victim = other;
         }
     }
