@@ -636,6 +636,26 @@ one_way_pull(struct mu_sched *sched, const struct mu_pull *pull)
     mu_explain_record_blocker(sched, then, pull->first, pull->source, false);
 }
 
+/* A live migration in progress is given up only for what would restart the resource on its target.
+ * Pacemaker also gives it up if an instance of a prerequisite stops on any other node. */
+static bool
+is_arriving(const struct mu_sched *sched, const struct mu_sched_action *action)
+{
+    return action->resource && action->resource->migrate_target != MU_STATE_NONE &&
+           action->resource->pending_task && sched->status->flights_count > 0;
+}
+
+/* The start that stands for a live migration is required already. Returns whether 'first', which
+ * would restart the resource on the target, makes it a real one. */
+static bool
+ends_migration(const struct mu_sched *sched, const struct mu_sched_action *first,
+               const struct mu_sched_action *then)
+{
+    return then->verb == MU_VERB_START && first->resource && then->node != MU_STATE_NONE &&
+           (first->resource->guest_node == then->node ||
+            (is_arriving(sched, then) && mu_state_has_instances(first->resource)));
+}
+
 /* What 'then' being required, or impossible, means for 'first'. */
 static void
 first_pull(struct mu_sched *sched, const struct mu_pull *pull)
@@ -651,8 +671,8 @@ first_pull(struct mu_sched *sched, const struct mu_pull *pull)
             mu_action_require(first);
             mu_explain_blame_ordering(sched, first, then, pull->source, true);
         }
-        if ((pull->flags & MU_FLAG_MIGRATABLE) &&
-            !mu_action_has(then, MU_FLAG_MIGRATABLE)) {
+        if ((pull->flags & MU_FLAG_MIGRATABLE) && !mu_action_has(then, MU_FLAG_MIGRATABLE) &&
+            !(is_arriving(sched, first) && then->resource && mu_state_has_instances(then->resource))) {
             mu_action_clear(first, MU_FLAG_MIGRATABLE);
         }
     }
@@ -736,11 +756,14 @@ pull_apply(struct mu_sched *sched, const struct mu_pull *pull)
     first_pull(sched, pull);
     if ((pull->type & MU_ORDER_FIRST_IMPLIES_THEN) &&
         (pull->filter & MU_FLAG_OPTIONAL) &&
-        mu_action_has(then, MU_FLAG_OPTIONAL) &&
         !(pull->flags & MU_FLAG_OPTIONAL) &&
         !mu_action_has(first, MU_FLAG_MIGRATABLE)) {
-        mu_action_require(then);
-        mu_explain_blame_ordering(sched, then, first, pull->source, false);
+        if (mu_action_has(then, MU_FLAG_OPTIONAL)) {
+            mu_action_require(then);
+            mu_explain_blame_ordering(sched, then, first, pull->source, false);
+        } else if (ends_migration(sched, first, then)) {
+            mu_action_clear(then, MU_FLAG_MIGRATABLE);
+        }
     }
     if ((pull->type & MU_ORDER_UNRUNNABLE_BLOCKS) &&
         (pull->filter & MU_FLAG_RUNNABLE) &&
@@ -1378,10 +1401,9 @@ mu_propagate_run(struct mu_sched *sched)
     everything_update(sched);
     sched->is_blocking_only = false;
     everything_update(sched);
-    while (mu_flight_act_on_kept(sched)) {
-        everything_update(sched);
-    }
-    while (!(sched->flags & MU_SCHED_BARE) && promotions_restore(sched)) {
+    /* A restored promotion can restart what is in flight, and a kept flight can imply a demotion. */
+    while ((!(sched->flags & MU_SCHED_BARE) && promotions_restore(sched)) ||
+           mu_flight_act_on_kept(sched)) {
         everything_update(sched);
     }
     while (promotions_withhold(sched)) {

@@ -204,6 +204,15 @@ is_cancelled(const struct mu_sched_action *action)
            mu_action_find(action->resource, key, action->node);
 }
 
+/* The start and stop on the target of a live migration are needed if an ordering stops that guest. */
+static bool
+may_become_real(const struct mu_sched *sched, const struct mu_sched_action *action)
+{
+    const struct mu_sched_node *node = &sched->nodes[action->node];
+
+    return mu_action_has(action, MU_FLAG_MIGRATABLE) && node->is_guest && is_guest_reachable(node);
+}
+
 bool
 mu_remote_order_must_reconnect(const struct mu_sched *sched,
                                const struct mu_sched_resource *resource)
@@ -238,6 +247,7 @@ mu_remote_order_add_orderings(struct mu_sched *sched)
     }
     for (size_t i = 0; sched->has_remote && i < sched->actions.count; i++) {
         struct mu_sched_action *action = sched->actions.items[i];
+        const bool is_pseudo = mu_action_has(action, MU_FLAG_PSEUDO);
 
         if (!action->resource || action->nodes) {
             continue;
@@ -247,10 +257,10 @@ mu_remote_order_add_orderings(struct mu_sched *sched)
             continue;
         }
         if (action->node == MU_STATE_NONE || !sched->nodes[action->node].connection ||
-            mu_action_has(action, MU_FLAG_PSEUDO) || is_cancelled(action)) {
+            (is_pseudo && !may_become_real(sched, action)) || is_cancelled(action)) {
             continue;
         }
-        if (action->verb == MU_VERB_START) {
+        if (action->verb == MU_VERB_START && !is_pseudo) {
             stops_defer(sched, action);
         }
         if (sched->nodes[action->node].is_guest) {
