@@ -169,6 +169,8 @@ enum {
     MU_FEATURE_HIDDEN = 10,
     /* A time in the attribute "terminate" also fences a node that has left. */
     MU_FEATURE_TERMINATE_TIME = 10,
+    /* A connection does not wait for an action that is held until its node has been probed. */
+    MU_FEATURE_EARLY_CONNECTION = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

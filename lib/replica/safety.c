@@ -368,6 +368,14 @@ is_disconnected(const struct mu_state_node *node)
 }
 
 bool
+mu_safety_awaits_remote(const struct mu_state *state, const struct mu_state_node *node,
+                        const char *resource)
+{
+    return is_disconnected(node) && node->state != MU_NODE_STATE_DOWN &&
+           is_remote_unknown(state, node, mu_state_find_primitive(state->config, resource));
+}
+
+bool
 mu_safety_is_provisional(const struct mu_state *state)
 {
     return !state->is_quorate && !state->had_quorum && state->members_count == 1 && state->config &&

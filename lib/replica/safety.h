@@ -65,6 +65,10 @@ bool mu_safety_may_release(const struct mu_state *state,
                            const struct mu_state_action *action,
                            struct mu_errbuf *err);
 
+/* Returns whether the disconnected remote 'node' might run 'resource' without a record of it. */
+bool mu_safety_awaits_remote(const struct mu_state *state, const struct mu_state_node *node,
+                             const char *resource);
+
 /* Returns whether what was released may still begin. Quorum may have been lost since. Without
  * fencing, a node that was taken for dead then may be back by now, with all that it runs. */
 bool mu_safety_may_begin(const struct mu_state *state,
