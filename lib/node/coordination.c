@@ -2,6 +2,7 @@
 /* What the coordinator does for the others: it plans, and it moves the cluster
  * time. It holds nothing that the next coordinator would miss. */
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
@@ -34,11 +35,16 @@ static const int64_t CLUSTER_SHUTDOWN_MS = 10000;
 /* Further ahead no clock is that somebody looks after. */
 static const int64_t CLOCK_AHEAD_MS = 60000;
 
+static int64_t
+agreed_wall_ms(const struct mu_core *core)
+{
+    return core->state.wall_ms + (core->now.ms - core->lease.renewed.ms);
+}
+
 int64_t
 mu_coordination_wall_ms(const struct mu_core *core)
 {
-    int64_t agreed_ms =
-        core->state.wall_ms + (core->now.ms - core->lease.renewed.ms);
+    const int64_t agreed_ms = agreed_wall_ms(core);
 
     return core->phase == MU_CORE_ACTIVE && core->state.wall_ms != 0 &&
                    core->wall_ms - agreed_ms > CLOCK_AHEAD_MS
@@ -102,6 +108,22 @@ has_other_zone(const struct mu_core *core)
     return !mu_zone_is_equal(&core->zone, &core->state.zone);
 }
 
+/* Plans use this node's clock, but results are dated near the newest TICK. While the two differ,
+ * every failure looks as old as the step was long, and is retried at once. */
+static bool
+has_clock_stepped(const struct mu_core *core)
+{
+    const bool is_tick_pending = core->coordination.tick_sent.ms > core->lease.renewed.ms;
+
+    return !is_tick_pending && llabs(core->wall_ms - agreed_wall_ms(core)) > TICK_MS;
+}
+
+static bool
+is_tick_urgent(const struct mu_core *core)
+{
+    return has_other_zone(core) || has_clock_stepped(core);
+}
+
 static bool
 is_any_lease_open(const struct mu_state *state)
 {
@@ -136,7 +158,7 @@ tick_consider(struct mu_core *core)
 
     if (since_ms < TICK_MS &&
         (since_ms < TICK_MS_MIN ||
-         (due_ms > cluster_now_ms(core) && !has_other_zone(core)))) {
+         (due_ms > cluster_now_ms(core) && !is_tick_urgent(core)))) {
         return;
     }
     tick = (struct mu_body_tick){.time_ms = cluster_now_ms(core),
@@ -622,7 +644,7 @@ mu_coordination_deadline(const struct mu_core *core)
         return MU_INSTANT_NEVER;
     }
     deadline = mu_instant_after(
-        core->coordination.tick_sent, has_other_zone(core) ? TICK_MS_MIN : TICK_MS);
+        core->coordination.tick_sent, is_tick_urgent(core) ? TICK_MS_MIN : TICK_MS);
     due_ms = cluster_deadline_ms(core);
     if (due_ms != INT64_MAX) {
         struct mu_instant due =
