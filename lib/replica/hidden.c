@@ -6,6 +6,7 @@
 #include "model/lookup.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
+#include "replica/former_agent.h"
 #include "replica/former_params.h"
 #include "replica/removed.h"
 #include "replica/runner.h"
@@ -126,7 +127,10 @@ mu_hidden_on_result(struct mu_apply *apply, const struct mu_pending_op *pending,
     if (!last || !mu_hidden_is_instance(state, last)) {
         return false;
     }
-    if (has_exited && result->rc == MU_RC_NOT_RUNNING) {
+    /* No other result of a former agent would be recorded, and the probe would repeat. */
+    if ((has_exited && result->rc == MU_RC_NOT_RUNNING) ||
+        (mu_hidden_is_unverified(state, last) && mu_former_agent_is_probe(state, pending) &&
+         mu_former_agent_probe_found_inactive(result))) {
         node->remote.is_unprobed |= node->is_remote; /* The present name is probed next. */
         (void)mu_apply_moves_doubt(state, node, pending->op.resource);
         (void)mu_state_forget(state, &(struct mu_state_filter){.node_id = node->id,
