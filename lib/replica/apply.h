@@ -208,6 +208,10 @@ void mu_apply_move_found(struct mu_state *state,
                          const struct mu_state_node *node,
                          const char *resource);
 
+/* The removed operation 'flight' never ran. If it was the only record of an arrival, the resource is
+ * probed on its node again. */
+void mu_apply_move_not_begun(struct mu_state *state, const struct mu_pending_op *flight);
+
 /* 'node' has spoken of 'resource' (null: of everything, or it never will): live
  * moves of it that were lost from sight are over, and where they went it is
  * looked for anew. */

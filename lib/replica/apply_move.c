@@ -8,6 +8,7 @@
 #include "base/array.h"
 #include "replica/apply.h"
 #include "replica/evidence.h"
+#include "replica/feature.h"
 #include "replica/former_agent.h"
 #include "replica/removed.h"
 #include "replica/safety.h"
@@ -111,6 +112,17 @@ target_forget(struct mu_state *state, uint32_t target_id, const char *resource)
         mu_removed_presume_active(state, target, &like);
     }
     return is_any;
+}
+
+void
+mu_apply_move_not_begun(struct mu_state *state, const struct mu_pending_op *flight)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, flight->node_id);
+
+    if (flight->task == MU_TASK_MIGRATE_FROM && mu_state_level(state) >= MU_FEATURE_LOST_ARRIVAL &&
+        !mu_evidence_is_migration_target(state, node, flight->op.resource, NULL)) {
+        (void)target_forget(state, flight->node_id, flight->op.resource);
+    }
 }
 
 void

@@ -426,6 +426,9 @@ result_discard(struct mu_apply *apply, const struct mu_pending_op *flight,
         return false;
     }
     mu_state_remove_pending_op(apply->state, flight->op_id);
+    if (result->rc == MU_RESULT_NOT_BEGUN) {
+        mu_apply_move_not_begun(apply->state, flight);
+    }
     mu_apply_touch(apply);
     return true;
 }

@@ -171,6 +171,8 @@ enum {
     MU_FEATURE_TERMINATE_TIME = 10,
     /* A connection does not wait for an action that is held until its node has been probed. */
     MU_FEATURE_EARLY_CONNECTION = 10,
+    /* The target of a live migration is probed again if its arrival never ran and has no record. */
+    MU_FEATURE_LOST_ARRIVAL = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
