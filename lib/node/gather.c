@@ -114,7 +114,7 @@ mu_gather_hello(struct mu_core *core)
     } else if (core->feature_level >= MU_FEATURE_FALLBACK && mu_fallback_get_if_newer(core).size > 0) {
         hello.state_index = core->fallback.index; /* Older daemons ignore it. */
     }
-    core->membership.is_hello_sent = true;
+    core->membership.is_hello_sent = core->membership.is_hello_pending = true;
     core->membership.hello_due = mu_instant_after(core->now, HELLO_AGAIN_MS);
     (void)mu_outbox_send(
         core, MU_MSG_HELLO, MU_LANE_VIEW,

@@ -50,6 +50,7 @@ struct mu_core_membership {
     int64_t round_ms;
     bool is_objecting; /* This node was excluded before it could send HELLO. */
     bool is_hello_sent;
+    bool is_hello_pending;             /* The newest HELLO of this node has not been delivered. */
     struct mu_instant hello_due;       /* When an objection is resent. */
     bool is_decided;                   /* A view was announced in this ring. */
     bool is_view_sent;                 /* By us, and not delivered yet. */

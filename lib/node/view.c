@@ -529,6 +529,7 @@ mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
         hello = &core->membership.hellos[core->membership.hellos_count++];
     }
     *hello = (struct mu_core_hello){node_id, pid, incarnation, decoded, is_outside};
+    core->membership.is_hello_pending &= node_id != core->node_id;
     core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
     MU_KEEP_IF(item, core->membership.excluded, core->membership.excluded_count,
                item->node_id != node_id); /* It has found its voice. */
@@ -555,6 +556,10 @@ mu_view_exclude(struct mu_core *core, struct mu_span body)
     if (exclude.node_id == core->node_id && !mu_gather_is_deferring(core)) {
         core->membership.is_hello_sent = false; /* We are here, and say so. */
         core->membership.is_objecting = true;
+    }
+    /* A node that has joined late might be silent because Corosync has lost our repeated HELLO. */
+    if (core->membership.is_hello_pending) {
+        mu_gather_repeat_hello(core);
     }
     /* Who was not in the view yet had not heard the members speak: it was not
      * there. That leaves out nobody. The coordinator may hang: who is meant answers, too. */
