@@ -609,6 +609,10 @@ connection_stop_apply(struct mu_apply *apply, struct mu_state_node *node)
     struct mu_state *state = apply->state;
     bool was_leaving = node->state == MU_NODE_STATE_LEAVING;
 
+    if (node->remote.is_unprobed && !state->is_plan_dropped && state->plan_version == state->version &&
+        mu_state_level(state) >= MU_FEATURE_EARLY_CONNECTION) {
+        mu_apply_remote_mark_probed(apply);
+    }
     link_mark_disconnected(apply, node);
     node->is_unheard = !mu_remotes_has_sole_quorum(state) && !mu_remotes_runs_nothing(state, node);
     node_state_set_after_loss(apply, node,

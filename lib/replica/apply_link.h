@@ -79,7 +79,10 @@ void mu_apply_remote_replan_after_probe(struct mu_apply *apply, const char *reso
 void mu_apply_remote_tick(struct mu_apply *apply, const struct mu_body_tick *tick,
                           int64_t elapsed_ms);
 
-/* A plan was installed: a node for which it has no probe has a complete record. */
+/* Call it only while the plan is current. A connected node for which it has no probe left has a
+ * complete record. */
+void mu_apply_remote_mark_probed(struct mu_apply *apply);
+
 void mu_apply_remote_on_new_plan(struct mu_apply *apply);
 
 /* Records that the remote 'node' runs nothing, without a new plan unless one is needed. */

@@ -762,8 +762,8 @@ is_probe_or_fencing(const struct mu_state_action *action)
            action->task == MU_TASK_FENCE_REBOOT || action->task == MU_TASK_FENCE_OFF;
 }
 
-static void
-probed_nodes_mark(struct mu_apply *apply)
+void
+mu_apply_remote_mark_probed(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
     bool *is_probed = mu_arena_new(apply->scratch, bool, state->nodes_count);
@@ -777,8 +777,11 @@ probed_nodes_mark(struct mu_apply *apply)
     }
     for (uint32_t i = 0; i < state->actions_count; i++) {
         const struct mu_state_action *action = &state->actions[i];
-        const struct mu_state_node *node =
-            is_probe_or_fencing(action) ? mu_state_find_node(state, action->node_id) : NULL;
+        const bool has_ended = action->run == MU_RUN_DONE && action->task == MU_TASK_MONITOR &&
+                               mu_state_level(state) >= MU_FEATURE_EARLY_CONNECTION;
+        const struct mu_state_node *node = is_probe_or_fencing(action) && !has_ended
+                                               ? mu_state_find_node(state, action->node_id)
+                                               : NULL;
 
         if (node) {
             is_probed[node - state->nodes] = false;
@@ -803,7 +806,7 @@ void
 mu_apply_remote_on_new_plan(struct mu_apply *apply)
 {
     if (apply->state->remotes_count > 0) {
-        probed_nodes_mark(apply);
+        mu_apply_remote_mark_probed(apply);
         stopped_guests_mark_down(apply);
     }
 }

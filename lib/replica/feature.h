@@ -169,7 +169,7 @@ enum {
     MU_FEATURE_HIDDEN = 10,
     /* A time in the attribute "terminate" also fences a node that has left. */
     MU_FEATURE_TERMINATE_TIME = 10,
-    /* A connection does not wait for an action that is held until its node has been probed. */
+    /* A connection does not wait for an action that waits for its node; see early_connection.h. */
     MU_FEATURE_EARLY_CONNECTION = 10,
     /* The target of a live migration is probed again if its arrival never ran and has no record. */
     MU_FEATURE_LOST_ARRIVAL = 10,

@@ -9,6 +9,7 @@
 #include "replica/apply_link.h"
 #include "replica/doubt.h"
 #include "replica/drained_role.h"
+#include "replica/early_connection.h"
 #include "replica/evidence.h"
 #include "replica/failure_record.h"
 #include "replica/feature.h"
@@ -491,61 +492,6 @@ history_delete(struct mu_apply *apply, const struct mu_state_action *action)
                                                     .resource = action->op.resource});
 }
 
-/* Returns a flag for each action: whether it is 'first', or waits for it. */
-static const bool *
-followers_mark(struct mu_apply *apply, uint32_t first)
-{
-    const struct mu_state *state = apply->state;
-    bool *is_follower = mu_arena_new(apply->scratch, bool, state->actions_count);
-    uint32_t *stack = mu_arena_new(apply->scratch, uint32_t, state->actions_count);
-    uint32_t count = 0;
-
-    is_follower[first] = true;
-    stack[count++] = first;
-    while (count > 0) {
-        const uint32_t index = stack[--count];
-
-        for (uint32_t i = state->successors_start[index]; i < state->successors_start[index + 1]; i++) {
-            if (!is_follower[state->successors[i]]) {
-                is_follower[state->successors[i]] = true;
-                stack[count++] = state->successors[i];
-            }
-        }
-    }
-    return is_follower;
-}
-
-/* An action that is held until a remote node has been probed can be a prerequisite of that node's
- * connection. The connection is then tried first, and the next plan restores the order. */
-static void
-connections_unblock(struct mu_apply *apply, uint32_t held)
-{
-    struct mu_state *state = apply->state;
-    const bool *is_follower = NULL;
-    bool is_changed = false;
-
-    if (state->remotes_count == 0 || mu_state_level(state) < MU_FEATURE_EARLY_CONNECTION) {
-        return;
-    }
-    for (uint32_t i = 0; i < state->actions_count; i++) {
-        struct mu_state_action *action = &state->actions[i];
-        const struct mu_state_node *node =
-            action->task == MU_TASK_START && action->run == MU_RUN_WAITING && state->blockers[i] > 0
-                ? mu_remotes_find_by_connection(state, action->op.resource)
-                : NULL;
-
-        if (node && node->remote.kind == MU_REMOTE_KIND_REMOTE &&
-            mu_safety_awaits_remote(state, node, state->actions[held].op.resource)) {
-            is_follower = is_follower ? is_follower : followers_mark(apply, held);
-            is_changed |= is_follower[i];
-            MU_KEEP_IF(input, action->after, action->after_count, !is_follower[*input]);
-        }
-    }
-    if (is_changed) {
-        mu_state_index_plan(state);
-    }
-}
-
 static void
 release_resource(struct mu_apply *apply, uint32_t index)
 {
@@ -579,7 +525,7 @@ release_resource(struct mu_apply *apply, uint32_t index)
                        err.text);
         action->run = MU_RUN_HELD;
         state->held_count++;
-        connections_unblock(apply, index);
+        mu_early_connection_on_hold(apply, index);
         return;
     }
     if (action->task == MU_TASK_STOP) {
@@ -878,6 +824,7 @@ mu_runner_install(struct mu_apply *apply, const struct mu_body_decide *body)
         }
     }
     mu_state_index_plan(state);
+    mu_early_connection_on_new_plan(apply);
     mu_apply_trace(apply, MU_TRACE_DEBUG, MU_TOPIC_PLAN, NULL,
                    "starting plan %llu with %u actions",
                    (unsigned long long)state->plan_number,

@@ -11,6 +11,7 @@
 #include "model/discovery.h"
 #include "model/lookup.h"
 #include "model/params.h"
+#include "model/prerequisite.h"
 #include "model/stateless.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
@@ -346,6 +347,21 @@ is_ban_proof(const struct mu_state *state, const struct mu_state_node *node, uin
            mu_discovery_is_banned(state->config, primitive, node->name);
 }
 
+/* A node can be unreachable only because a prerequisite of its connection, such as a route, has not
+ * started. Once an attempt has failed, a ban must suffice, or every cold start would fence it. */
+static bool
+is_banned_prerequisite(const struct mu_state *state, const struct mu_state_node *node,
+                       uint32_t primitive)
+{
+    const struct mu_config_node *entry =
+        node->remote.attempts > 0 ? mu_remotes_find_config(state, node) : NULL;
+
+    return entry && entry->remote_kind == MU_REMOTE_KIND_REMOTE &&
+           mu_state_level(state) >= MU_FEATURE_EARLY_CONNECTION &&
+           mu_discovery_is_banned(state->config, primitive, node->name) &&
+           mu_prerequisite_is_needed(state->config, primitive, entry->connection);
+}
+
 /* Tells whether a remote node that is not connected might run more than its record names. */
 static bool
 is_remote_unknown(const struct mu_state *state, const struct mu_state_node *node,
@@ -358,7 +374,8 @@ is_remote_unknown(const struct mu_state *state, const struct mu_state_node *node
 
     return (node->is_unheard || node->remote.is_unprobed) && needs_proof && config &&
            (primitive == MU_CONFIG_NONE ||
-            (may_host(config, primitive, node) && !is_ban_proof(state, node, primitive)));
+            (may_host(config, primitive, node) && !is_ban_proof(state, node, primitive) &&
+             !is_banned_prerequisite(state, node, primitive)));
 }
 
 static bool

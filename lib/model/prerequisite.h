@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_MODEL_PREREQUISITE_H
+#define MU_MODEL_PREREQUISITE_H
+
+/* Prerequisite: follows mandatory order constraints without a scheduler.
+ *
+ * Invariant: a group, clone or bundle counts as one resource. The replicas apply messages with this
+ * function, so a change of its results needs a feature gate. */
+
+#include "model/config.h"
+
+/* Returns whether 'then' might wait for 'first', directly or through other resources. */
+bool mu_prerequisite_is_needed(const struct mu_config *config, uint32_t first, uint32_t then);
+
+#endif /* MU_MODEL_PREREQUISITE_H */

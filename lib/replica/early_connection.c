@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "replica/early_connection.h"
+
+#include "base/array.h"
+#include "base/vec.h"
+#include "replica/feature.h"
+#include "replica/remotes.h"
+#include "replica/safety.h"
+
+struct deadlock {
+    MU_VEC(uint32_t) blocked;     /* The actions that wait for a disconnected node. */
+    MU_VEC(uint32_t) connections; /* The starts of the connections of those nodes. */
+};
+
+static bool
+is_enabled(const struct mu_state *state)
+{
+    return state->remotes_count > 0 && mu_state_level(state) >= MU_FEATURE_EARLY_CONNECTION;
+}
+
+/* Returns the disconnected remote node that the action at 'index' is waiting to connect, or null. */
+static const struct mu_state_node *
+waiting_connection_find(const struct mu_state *state, uint32_t index)
+{
+    const struct mu_state_action *action = &state->actions[index];
+    const struct mu_state_node *node =
+        action->task == MU_TASK_START && action->run == MU_RUN_WAITING && state->blockers[index] > 0
+            ? mu_remotes_find_by_connection(state, action->op.resource)
+            : NULL;
+
+    return node && node->remote.kind == MU_REMOTE_KIND_REMOTE && node->executor_id == 0 ? node : NULL;
+}
+
+/* Returns a flag for each action: whether it is blocked, or waits for one that is. */
+static const bool *
+followers_mark(struct mu_apply *apply, struct deadlock *deadlock)
+{
+    const struct mu_state *state = apply->state;
+    bool *is_follower = mu_arena_new(apply->scratch, bool, state->actions_count);
+
+    while (deadlock->blocked.count > 0) {
+        const uint32_t index = deadlock->blocked.items[--deadlock->blocked.count];
+
+        for (uint32_t i = state->successors_start[index];
+             !is_follower[index] && i < state->successors_start[index + 1]; i++) {
+            *mu_vec_add(apply->scratch, &deadlock->blocked) = state->successors[i];
+        }
+        is_follower[index] = true;
+    }
+    return is_follower;
+}
+
+static void
+deadlock_end(struct mu_apply *apply, struct deadlock *deadlock)
+{
+    const bool *is_follower = deadlock->connections.count > 0 ? followers_mark(apply, deadlock) : NULL;
+    bool is_changed = false;
+
+    for (size_t i = 0; i < deadlock->connections.count; i++) {
+        struct mu_state_action *start = &apply->state->actions[deadlock->connections.items[i]];
+
+        is_changed |= is_follower[deadlock->connections.items[i]];
+        MU_KEEP_IF(input, start->after, start->after_count, !is_follower[*input]);
+    }
+    if (is_changed) {
+        mu_state_index_plan(apply->state);
+    }
+}
+
+void
+mu_early_connection_on_hold(struct mu_apply *apply, uint32_t index)
+{
+    const struct mu_state *state = apply->state;
+    struct deadlock deadlock = {0};
+
+    if (!is_enabled(state)) {
+        return;
+    }
+    *mu_vec_add(apply->scratch, &deadlock.blocked) = index;
+    for (uint32_t i = 0; i < state->actions_count; i++) {
+        const struct mu_state_node *node = waiting_connection_find(state, i);
+
+        if (node && mu_safety_awaits_remote(state, node, state->actions[index].op.resource)) {
+            *mu_vec_add(apply->scratch, &deadlock.connections) = i;
+        }
+    }
+    deadlock_end(apply, &deadlock);
+}
+
+void
+mu_early_connection_on_new_plan(struct mu_apply *apply)
+{
+    const struct mu_state *state = apply->state;
+    struct deadlock deadlock = {0};
+
+    if (!is_enabled(state)) {
+        return;
+    }
+    for (uint32_t i = 0; i < state->actions_count; i++) {
+        const struct mu_state_node *node = waiting_connection_find(state, i);
+        const size_t count = deadlock.blocked.count;
+        const struct mu_pending_op *pending = NULL;
+
+        while (node && (pending = mu_state_next_pending_op(state, node, pending))) {
+            if (pending->action != MU_PLAN_NONE) {
+                *mu_vec_add(apply->scratch, &deadlock.blocked) = pending->action;
+            }
+        }
+        if (deadlock.blocked.count > count) {
+            *mu_vec_add(apply->scratch, &deadlock.connections) = i;
+        }
+    }
+    deadlock_end(apply, &deadlock);
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_REPLICA_EARLY_CONNECTION_H
+#define MU_REPLICA_EARLY_CONNECTION_H
+
+/* Early connection: ends the deadlock of a connection whose prerequisite waits for its remote node.
+ *
+ * The connection is tried first, and the next plan restores the order.
+ *
+ * Invariant: only the start of a connection loses inputs, and only those that wait for a
+ * disconnected remote node. */
+
+#include "replica/apply.h"
+
+/* Call it when the safety check has held the action at 'index'. It can rebuild the queues. */
+void mu_early_connection_on_hold(struct mu_apply *apply, uint32_t index);
+
+/* Call it with a new plan, whose pending operations can be on disconnected nodes. */
+void mu_early_connection_on_new_plan(struct mu_apply *apply);
+
+#endif /* MU_REPLICA_EARLY_CONNECTION_H */
