@@ -646,6 +646,16 @@ is_followed(const struct mu_core *core, const struct mu_body_view *view)
                   door->number == view->previous);
 }
 
+/* Members that have left before they promised our epoch can choose it again in a cold start. */
+static bool
+reuses_epoch(const struct mu_core *core, const struct mu_body_view *view)
+{
+    return view->is_cold && view->epoch == core->state.epoch && !core->state.is_complete &&
+           mu_state_find_member(&core->state, view->source_id) &&
+           MU_ANY(hello, core->membership.hellos, core->membership.hellos_count,
+                  hello->node_id == view->source_id && hello->is_outside);
+}
+
 /* Whether a view that does not follow ours is that of others who went on without
  * us, in a newer epoch: we were about to be fenced, hung for long, or were left
  * out when all of them began anew. It lets us in as a joiner, or leaves us out
@@ -656,7 +666,8 @@ is_of_others(const struct mu_core *core, const struct mu_body_view *view)
 {
     bool is_joiner = false;
 
-    if (core->phase != MU_CORE_ACTIVE || view->epoch <= core->state.epoch ||
+    if (core->phase != MU_CORE_ACTIVE ||
+        (view->epoch <= core->state.epoch && !reuses_epoch(core, view)) ||
         view->epoch < core->storage.promised_epoch) {
         return false;
     }
