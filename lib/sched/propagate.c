@@ -1366,6 +1366,44 @@ promotions_restore(struct mu_sched *sched)
     return is_changed;
 }
 
+static bool
+is_cancelled_in_vain(const struct mu_sched_action *reload)
+{
+    bool is_cancelled = false;
+
+    for (const struct mu_edge *edge = reload->after; edge; edge = edge->next_after) {
+        if ((edge->flags & MU_ORDER_THEN_CANCELS_FIRST) && !mu_action_has(edge->then, MU_FLAG_OPTIONAL)) {
+            if (mu_action_has(edge->then, MU_FLAG_RUNNABLE)) {
+                return false;
+            }
+            is_cancelled = true;
+        }
+    }
+    return is_cancelled;
+}
+
+/* A stop cancels a reload, but can be blocked afterwards. The resource then keeps running, and must
+ * get its new parameters. Returns whether a reload has become required. */
+static bool
+reloads_restore(struct mu_sched *sched)
+{
+    bool is_changed = false;
+
+    for (size_t i = 0; i < sched->actions.count; i++) {
+        struct mu_sched_action *reload = sched->actions.items[i];
+
+        if (reload->verb != MU_VERB_RELOAD || !is_cancelled_in_vain(reload)) {
+            continue;
+        }
+        for (struct mu_edge *edge = reload->after; edge; edge = edge->next_after) {
+            edge->flags &= ~(uint32_t)MU_ORDER_THEN_CANCELS_FIRST;
+        }
+        mu_action_require(reload);
+        reload->resource->is_reload = is_changed = true;
+    }
+    return is_changed;
+}
+
 /* A start that is blocked would imply the promotion of a promoted instance in every plan. */
 static void
 repeated_promotions_drop(struct mu_sched *sched)
@@ -1404,6 +1442,9 @@ mu_propagate_run(struct mu_sched *sched)
     /* A restored promotion can restart what is in flight, and a kept flight can imply a demotion. */
     while ((!(sched->flags & MU_SCHED_BARE) && promotions_restore(sched)) ||
            mu_flight_act_on_kept(sched)) {
+        everything_update(sched);
+    }
+    if (!(sched->flags & MU_SCHED_BARE) && reloads_restore(sched)) {
         everything_update(sched);
     }
     while (promotions_withhold(sched)) {
