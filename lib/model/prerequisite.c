@@ -2,6 +2,8 @@
 #include "model/prerequisite.h"
 
 #include "base/arena.h"
+#include "base/array.h"
+#include "base/text.h"
 
 struct search {
     const struct mu_config *config;
@@ -41,8 +43,22 @@ order_visit(struct search *search, const struct mu_config_order *order)
     }
 }
 
+static bool
+brings_up(const char *action)
+{
+    return !action || mu_text_equal(action, "start") || mu_text_equal(action, "promote");
+}
+
+static bool
+delays_start(const struct mu_config_order *order)
+{
+    return order->kind == MU_ORDER_MANDATORY && brings_up(order->first_action) &&
+           brings_up(order->then_action) &&
+           MU_ALL(set, order->sets, order->sets_count, brings_up(set->action));
+}
+
 bool
-mu_prerequisite_is_needed(const struct mu_config *config, uint32_t first, uint32_t then)
+mu_prerequisite_is_of_remote(const struct mu_config *config, uint32_t resource)
 {
     struct search search = {.config = config};
     struct mu_arena arena;
@@ -50,16 +66,20 @@ mu_prerequisite_is_needed(const struct mu_config *config, uint32_t first, uint32
 
     mu_arena_init(&arena, SIZE_MAX);
     search.is_needed = mu_arena_new(&arena, bool, config->resources_count);
-    (void)resource_visit(&search, then, true);
+    for (uint32_t i = 0; i < config->nodes_count; i++) {
+        if (config->nodes[i].remote_kind == MU_REMOTE_KIND_REMOTE) {
+            (void)resource_visit(&search, config->nodes[i].connection, true);
+        }
+    }
     while (search.is_changed) {
         search.is_changed = false;
         for (uint32_t i = 0; i < config->orders_count; i++) {
-            if (config->orders[i].kind == MU_ORDER_MANDATORY) {
+            if (delays_start(&config->orders[i])) {
                 order_visit(&search, &config->orders[i]);
             }
         }
     }
-    is_needed = resource_visit(&search, first, false);
+    is_needed = resource_visit(&search, resource, false);
     mu_arena_done(&arena);
     return is_needed;
 }

@@ -9,7 +9,8 @@
 
 #include "model/config.h"
 
-/* Returns whether 'then' might wait for 'first', directly or through other resources. */
-bool mu_prerequisite_is_needed(const struct mu_config *config, uint32_t first, uint32_t then);
+/* Returns whether the start of any remote node's connection waits for 'resource', directly or
+ * through other resources. */
+bool mu_prerequisite_is_of_remote(const struct mu_config *config, uint32_t resource);
 
 #endif /* MU_MODEL_PREREQUISITE_H */

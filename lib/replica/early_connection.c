@@ -8,15 +8,10 @@
 #include "replica/safety.h"
 
 struct deadlock {
+    MU_VEC(uint32_t) held;        /* The actions that the safety check holds. */
     MU_VEC(uint32_t) blocked;     /* The actions that wait for a disconnected node. */
     MU_VEC(uint32_t) connections; /* The starts of the connections of those nodes. */
 };
-
-static bool
-is_enabled(const struct mu_state *state)
-{
-    return state->remotes_count > 0 && mu_state_level(state) >= MU_FEATURE_EARLY_CONNECTION;
-}
 
 /* Returns the disconnected remote node that the action at 'index' is waiting to connect, or null. */
 static const struct mu_state_node *
@@ -36,7 +31,7 @@ static const bool *
 followers_mark(struct mu_apply *apply, struct deadlock *deadlock)
 {
     const struct mu_state *state = apply->state;
-    bool *is_follower = mu_arena_new(apply->scratch, bool, state->actions_count);
+    bool *is_follower = mu_arena_new(apply->scratch, bool, state->actions_count + 1);
 
     while (deadlock->blocked.count > 0) {
         const uint32_t index = deadlock->blocked.items[--deadlock->blocked.count];
@@ -50,65 +45,61 @@ followers_mark(struct mu_apply *apply, struct deadlock *deadlock)
     return is_follower;
 }
 
-static void
-deadlock_end(struct mu_apply *apply, struct deadlock *deadlock)
+/* Adds what waits for 'node' to the blocked actions. Returns whether anything does. */
+static bool
+blocked_add(struct mu_apply *apply, struct deadlock *deadlock, const struct mu_state_node *node)
 {
-    const bool *is_follower = deadlock->connections.count > 0 ? followers_mark(apply, deadlock) : NULL;
+    const struct mu_state *state = apply->state;
+    const struct mu_pending_op *pending = NULL;
+    const size_t count = deadlock->blocked.count;
+
+    while ((pending = mu_state_next_pending_op(state, node, pending))) {
+        if (pending->action != MU_PLAN_NONE) {
+            *mu_vec_add(apply->scratch, &deadlock->blocked) = pending->action;
+        }
+    }
+    for (size_t i = 0; i < deadlock->held.count; i++) {
+        const uint32_t index = deadlock->held.items[i];
+
+        if (mu_safety_awaits_remote(state, node, state->actions[index].op.resource)) {
+            *mu_vec_add(apply->scratch, &deadlock->blocked) = index;
+        }
+    }
+    return deadlock->blocked.count > count;
+}
+
+bool
+mu_early_connection_unblock(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+    struct deadlock deadlock = {0};
+    const bool *is_follower;
     bool is_changed = false;
 
-    for (size_t i = 0; i < deadlock->connections.count; i++) {
-        struct mu_state_action *start = &apply->state->actions[deadlock->connections.items[i]];
+    if (state->remotes_count == 0 || mu_state_level(state) < MU_FEATURE_EARLY_CONNECTION) {
+        return false;
+    }
+    for (uint32_t i = 0; i < state->actions_count; i++) {
+        if (state->actions[i].run == MU_RUN_HELD && state->actions[i].kind == MU_ACTION_RESOURCE) {
+            *mu_vec_add(apply->scratch, &deadlock.held) = i;
+        }
+    }
+    for (uint32_t i = 0; i < state->actions_count; i++) {
+        const struct mu_state_node *node = waiting_connection_find(state, i);
 
-        is_changed |= is_follower[deadlock->connections.items[i]];
+        if (node && blocked_add(apply, &deadlock, node)) {
+            *mu_vec_add(apply->scratch, &deadlock.connections) = i;
+        }
+    }
+    is_follower = followers_mark(apply, &deadlock);
+    for (size_t i = 0; i < deadlock.connections.count; i++) {
+        struct mu_state_action *start = &state->actions[deadlock.connections.items[i]];
+
+        is_changed |= is_follower[deadlock.connections.items[i]];
         MU_KEEP_IF(input, start->after, start->after_count, !is_follower[*input]);
     }
     if (is_changed) {
-        mu_state_index_plan(apply->state);
+        mu_state_index_plan(state);
     }
-}
-
-void
-mu_early_connection_on_hold(struct mu_apply *apply, uint32_t index)
-{
-    const struct mu_state *state = apply->state;
-    struct deadlock deadlock = {0};
-
-    if (!is_enabled(state)) {
-        return;
-    }
-    *mu_vec_add(apply->scratch, &deadlock.blocked) = index;
-    for (uint32_t i = 0; i < state->actions_count; i++) {
-        const struct mu_state_node *node = waiting_connection_find(state, i);
-
-        if (node && mu_safety_awaits_remote(state, node, state->actions[index].op.resource)) {
-            *mu_vec_add(apply->scratch, &deadlock.connections) = i;
-        }
-    }
-    deadlock_end(apply, &deadlock);
-}
-
-void
-mu_early_connection_on_new_plan(struct mu_apply *apply)
-{
-    const struct mu_state *state = apply->state;
-    struct deadlock deadlock = {0};
-
-    if (!is_enabled(state)) {
-        return;
-    }
-    for (uint32_t i = 0; i < state->actions_count; i++) {
-        const struct mu_state_node *node = waiting_connection_find(state, i);
-        const size_t count = deadlock.blocked.count;
-        const struct mu_pending_op *pending = NULL;
-
-        while (node && (pending = mu_state_next_pending_op(state, node, pending))) {
-            if (pending->action != MU_PLAN_NONE) {
-                *mu_vec_add(apply->scratch, &deadlock.blocked) = pending->action;
-            }
-        }
-        if (deadlock.blocked.count > count) {
-            *mu_vec_add(apply->scratch, &deadlock.connections) = i;
-        }
-    }
-    deadlock_end(apply, &deadlock);
+    return is_changed;
 }

@@ -11,10 +11,8 @@
 
 #include "replica/apply.h"
 
-/* Call it when the safety check has held the action at 'index'. It can rebuild the queues. */
-void mu_early_connection_on_hold(struct mu_apply *apply, uint32_t index);
-
-/* Call it with a new plan, whose pending operations can be on disconnected nodes. */
-void mu_early_connection_on_new_plan(struct mu_apply *apply);
+/* Call it with a new plan, and after the safety check has held actions. Returns whether it has
+ * changed the plan and rebuilt the queues. */
+bool mu_early_connection_unblock(struct mu_apply *apply);
 
 #endif /* MU_REPLICA_EARLY_CONNECTION_H */

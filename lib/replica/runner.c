@@ -525,7 +525,6 @@ release_resource(struct mu_apply *apply, uint32_t index)
                        err.text);
         action->run = MU_RUN_HELD;
         state->held_count++;
-        mu_early_connection_on_hold(apply, index);
         return;
     }
     if (action->task == MU_TASK_STOP) {
@@ -749,11 +748,14 @@ advance(struct mu_apply *apply)
     bool is_released = state->ready_count > 0;
 
     while (is_released) {
+        const uint32_t held_count = state->held_count;
+
         is_released = false;
         MU_NODE_SET_FOREACH(queue, &state->due) {
             is_released |= queue + 1 < state->ready_count && queue_drain(apply, queue);
         }
         is_released |= queue_drain(apply, state->ready_count - 1);
+        is_released |= state->held_count > held_count && mu_early_connection_unblock(apply);
     }
     set_probes_release(apply);
 }
@@ -824,7 +826,7 @@ mu_runner_install(struct mu_apply *apply, const struct mu_body_decide *body)
         }
     }
     mu_state_index_plan(state);
-    mu_early_connection_on_new_plan(apply);
+    (void)mu_early_connection_unblock(apply);
     mu_apply_trace(apply, MU_TRACE_DEBUG, MU_TOPIC_PLAN, NULL,
                    "starting plan %llu with %u actions",
                    (unsigned long long)state->plan_number,

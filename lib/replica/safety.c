@@ -347,19 +347,16 @@ is_ban_proof(const struct mu_state *state, const struct mu_state_node *node, uin
            mu_discovery_is_banned(state->config, primitive, node->name);
 }
 
-/* A node can be unreachable only because a prerequisite of its connection, such as a route, has not
+/* A node can be unreachable only because a prerequisite of a connection, such as a route, has not
  * started. Once an attempt has failed, a ban must suffice, or every cold start would fence it. */
 static bool
 is_banned_prerequisite(const struct mu_state *state, const struct mu_state_node *node,
                        uint32_t primitive)
 {
-    const struct mu_config_node *entry =
-        node->remote.attempts > 0 ? mu_remotes_find_config(state, node) : NULL;
-
-    return entry && entry->remote_kind == MU_REMOTE_KIND_REMOTE &&
+    return node->remote.attempts > 0 && node->remote.kind == MU_REMOTE_KIND_REMOTE &&
            mu_state_level(state) >= MU_FEATURE_EARLY_CONNECTION &&
            mu_discovery_is_banned(state->config, primitive, node->name) &&
-           mu_prerequisite_is_needed(state->config, primitive, entry->connection);
+           mu_prerequisite_is_of_remote(state->config, primitive);
 }
 
 /* Tells whether a remote node that is not connected might run more than its record names. */
