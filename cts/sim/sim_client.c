@@ -432,7 +432,8 @@ mu_sim_client_reply(struct mu_sim *sim, uint32_t node,
         mu_sim_survivor_note_ack(sim, node);
         mu_check_state_acked(sim, node, request->version);
     } else if (request->type == MU_REQUEST_CLEANUP) {
-        clients->has_cleaned = true;
+        /* The cleanup of a lock can come before a hung operation has failed. */
+        clients->has_cleaned |= !mu_sim_agent_is_troubled(sim);
     } else if (request->type == MU_REQUEST_FORCE_START) {
         mu_sim_feature_note(sim, MU_SIM_FORCE);
     }
