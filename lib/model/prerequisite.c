@@ -30,7 +30,8 @@ resource_visit(struct search *search, uint32_t resource, bool is_later_needed)
 static void
 order_visit(struct search *search, const struct mu_config_order *order)
 {
-    bool is_needed = resource_visit(search, order->first, resource_visit(search, order->then, false));
+    bool is_needed =
+        resource_visit(search, order->first, resource_visit(search, order->then, false));
 
     for (uint32_t i = order->sets_count; i-- > 0;) {
         const struct mu_config_set *set = &order->sets[i];

@@ -13,7 +13,7 @@ struct deadlock {
     MU_VEC(uint32_t) connections; /* The starts of the connections of those nodes. */
 };
 
-/* Returns the disconnected remote node that the action at 'index' is waiting to connect, or null. */
+/* Returns the remote node that the action at 'index' is waiting to connect, or null. */
 static const struct mu_state_node *
 waiting_connection_find(const struct mu_state *state, uint32_t index)
 {
@@ -23,7 +23,8 @@ waiting_connection_find(const struct mu_state *state, uint32_t index)
             ? mu_remotes_find_by_connection(state, action->op.resource)
             : NULL;
 
-    return node && node->remote.kind == MU_REMOTE_KIND_REMOTE && node->executor_id == 0 ? node : NULL;
+    return node && node->remote.kind == MU_REMOTE_KIND_REMOTE && node->executor_id == 0 ? node
+                                                                                        : NULL;
 }
 
 /* Returns a flag for each action: whether it is blocked, or waits for one that is. */
@@ -68,6 +69,16 @@ blocked_add(struct mu_apply *apply, struct deadlock *deadlock, const struct mu_s
     return deadlock->blocked.count > count;
 }
 
+/* Returns whether 'action' had an input that 'is_dropped' marks. */
+static bool
+inputs_drop(struct mu_state_action *action, const bool *is_dropped)
+{
+    const uint32_t count = action->after_count;
+
+    MU_KEEP_IF(input, action->after, action->after_count, !is_dropped[*input]);
+    return action->after_count < count;
+}
+
 bool
 mu_early_connection_unblock(struct mu_apply *apply)
 {
@@ -93,10 +104,7 @@ mu_early_connection_unblock(struct mu_apply *apply)
     }
     is_follower = followers_mark(apply, &deadlock);
     for (size_t i = 0; i < deadlock.connections.count; i++) {
-        struct mu_state_action *start = &state->actions[deadlock.connections.items[i]];
-
-        is_changed |= is_follower[deadlock.connections.items[i]];
-        MU_KEEP_IF(input, start->after, start->after_count, !is_follower[*input]);
+        is_changed |= inputs_drop(&state->actions[deadlock.connections.items[i]], is_follower);
     }
     if (is_changed) {
         mu_state_index_plan(state);

@@ -204,7 +204,7 @@ is_cancelled(const struct mu_sched_action *action)
            mu_action_find(action->resource, key, action->node);
 }
 
-/* The start and stop on the target of a live migration are needed if an ordering stops that guest. */
+/* The start and stop on the target of a live migration are needed if that guest stops. */
 static bool
 may_become_real(const struct mu_sched *sched, const struct mu_sched_action *action)
 {
