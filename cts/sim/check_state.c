@@ -179,6 +179,10 @@ mu_check_state_step(struct mu_sim *sim, uint32_t node)
     const struct mu_core *core = sim->nodes[node].core;
     const struct mu_state *state;
 
+    /* Another node's view has come first. It can have the number and the epoch of this node's. */
+    if (mu_core_get_phase(core) == MU_CORE_SYNCING) {
+        sim->checks.colds[node].victim = 0;
+    }
     if (mu_core_get_phase(core) != MU_CORE_ACTIVE) {
         sim->checks.positions[node] = UINT64_MAX;
         return;
