@@ -182,16 +182,28 @@ mu_check_preview_admit_score(struct mu_sim *sim, uint32_t node, const char *reso
     return true;
 }
 
-/* A user can report a failure where a resource does not run. If the resource is then removed, a new
- * plan can omit its stop there, which makes no difference to any client. */
 static bool
-is_removed_and_inactive(const struct mu_sim *sim, const struct mu_disruption *one)
+clears_failure(const struct mu_plan_step *step, const char *resource)
+{
+    return MU_ANY(one, step->plan->actions, step->plan->actions_count,
+                  one->task == MU_TASK_CLEAR_FAILCOUNT &&
+                      mu_text_equal(one->op.resource, resource));
+}
+
+/* A user can report a failure where a resource does not run. If the resource is then removed or the
+ * failure is cleared, a new plan can omit its stop there, which makes no difference to any client.
+ */
+static bool
+is_forgotten_and_inactive(const struct mu_sim *sim, const struct mu_disruption *one)
 {
     const struct mu_sim_agents *agents = &sim->agents;
+    const struct mu_plan_chain *chain = sim->checks.preview->chain;
     const struct mu_sim_node *node =
         MU_FIND(each, sim->nodes + 1, sim->options.nodes_count, strcmp(each->name, one->node) == 0);
 
-    if (!node || one->kind != MU_DISRUPTION_STOP || one->primitive != MU_CONFIG_NONE) {
+    if (!node || one->kind != MU_DISRUPTION_STOP ||
+        (one->primitive != MU_CONFIG_NONE &&
+         !MU_ANY(step, chain->steps, chain->count, clears_failure(step, one->resource)))) {
         return false;
     }
     for (uint32_t i = 0; i < agents->names_count; i++) {
@@ -208,7 +220,7 @@ record_entry(struct mu_sim *sim, const char *kind, const struct mu_disruption *o
     struct entry *entry = find_entry(sim, kind, one->resource, one->node);
 
     entry->previewed++;
-    entry->certain += one->is_possible || is_removed_and_inactive(sim, one) ? 0 : 1;
+    entry->certain += one->is_possible || is_forgotten_and_inactive(sim, one) ? 0 : 1;
     entry->conditional += one->condition == MU_DISRUPTION_IF_SAME_SCORES ? 1 : 0;
     mu_sim_story_tell(sim, 0, "preview: %s%s", one->is_possible ? "possibly " : "", entry->text);
 }
@@ -219,6 +231,7 @@ record_disruptions(struct mu_sim *sim, struct mu_review_outcome *outcome)
     struct mu_check_preview *self = sim->checks.preview;
     mu_disruptions list = mu_outcome_list_disruptions(outcome);
 
+    self->chain = outcome->chain;
     /* A possible fencing needs a fault, and a connection has no agent that could be observed. */
     MU_KEEP_IF(one, list.items, list.count,
                one->resource ? mu_sim_remote_find_machine(sim, one->resource) == UINT32_MAX
@@ -284,7 +297,6 @@ preview_request(struct mu_sim *sim, uint32_t node, const struct mu_request *requ
         if (request->type == MU_REQUEST_CONFIG) {
             self->config_index = mu_core_get_state(sim->nodes[node].core)->config_index + 1;
         }
-        self->chain = outcome->chain;
     } else {
         self->chain =
             idle_chain_make(arena, mu_state_make_snapshot(state, coordinator, wall_ms, arena));
