@@ -80,6 +80,7 @@ struct mu_status_op {
     int64_t exec_ms;
     int64_t queue_ms;
     bool lacks_durations;          /* Neither of the two was recorded. */
+    bool is_presumed;              /* No agent has confirmed this record. Not in a CIB. */
     const char *exit_reason;       /* Null when none. */
     const char *digest_all;        /* op-digest, or null. */
     const char *digest_restart;    /* op-restart-digest, or null. */

@@ -145,6 +145,7 @@ op_fill(const struct mu_state_history *row, struct mu_arena *arena,
     op->last_run_ms = row->changed_ms;
     op->exec_ms = row->exec_ms;
     op->exit_reason = null_if_empty(mu_old_reason_reword_exit(row));
+    op->is_presumed = row->reason_code == MU_FAILURE_PRESUMED;
     op->digest_all = null_if_empty(row->params_digest);
     op->digest_restart = null_if_empty(row->parts.restart_digest);
     op->restart_params = null_if_empty(row->parts.restart_params);

@@ -953,6 +953,8 @@ op_replay(struct mu_history *history)
     }
     history->status = op->status;
     history->rc = op->rc;
+    /* Only a stop can succeed where the resource does not run, or its agent is missing. */
+    history->resource->may_not_migrate |= op->is_presumed;
     if (op->status == MU_OP_STATUS_PENDING) {
         op_pending(history);
         return;
