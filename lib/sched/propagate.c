@@ -620,7 +620,6 @@ static void
 one_way_pull(struct mu_sched *sched, const struct mu_pull *pull)
 {
     struct mu_sched_action *then = pull->then;
-    uint32_t cleared = MU_FLAG_OPTIONAL | MU_FLAG_RUNNABLE;
 
     if (!then->resource || mu_action_has(pull->first, MU_FLAG_RUNNABLE)) {
         return;
@@ -632,13 +631,12 @@ one_way_pull(struct mu_sched *sched, const struct mu_pull *pull)
             (role >= MU_ROLE_STARTED && then->verb == MU_VERB_START)) {
             return;
         }
-        /* Pacemaker requires the stop that it blocks, which ends the monitors of a running instance
-         * unless another ordering has blocked it first. */
+        /* Pacemaker also blocks a stop that nothing requires, and with it any new monitor. */
         if (then->verb == MU_VERB_STOP && !(sched->flags & MU_SCHED_BARE)) {
-            cleared = MU_FLAG_RUNNABLE;
+            return;
         }
     }
-    mu_action_clear(then, cleared);
+    mu_action_clear(then, MU_FLAG_OPTIONAL | MU_FLAG_RUNNABLE);
     mu_explain_record_blocker(sched, then, pull->first, pull->source, false);
 }
 
