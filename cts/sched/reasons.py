@@ -41,7 +41,7 @@ KINDS = {"location", "colocation", "order", "ticket", "group"}
 REGRESSIONS = (
     891001011,  # A colocation would split a group.
     892002896,  # A clone instance has an ignored failure.
-    165814, 167254, 167261, 195913,  # A stop is blocked.
+    165814, 167254, 167261, 195913, 899407444,  # A stop is blocked.
     140154, 195496, 195935,  # Fencing stops an unmanaged resource.
     165794, 167267, 167293, 172350,  # A start is blocked without a root cause.
     195470, 196056,  # A connection is forced onto a node.

@@ -631,10 +631,6 @@ one_way_pull(struct mu_sched *sched, const struct mu_pull *pull)
             (role >= MU_ROLE_STARTED && then->verb == MU_VERB_START)) {
             return;
         }
-        /* Pacemaker also blocks a stop that nothing requires, and with it any new monitor. */
-        if (then->verb == MU_VERB_STOP && !(sched->flags & MU_SCHED_BARE)) {
-            return;
-        }
     }
     mu_action_clear(then, MU_FLAG_OPTIONAL | MU_FLAG_RUNNABLE);
     mu_explain_record_blocker(sched, then, pull->first, pull->source, false);
@@ -839,6 +835,9 @@ static uint32_t
 pull_clone(struct mu_sched *sched, const struct mu_pull *pull)
 {
     struct mu_sched_resource *clone = pull->then->resource;
+    /* Pacemaker skips a stop that another ordering has blocked first, so their order matters. */
+    const bool reaches_blocked = pull->type == MU_ORDER_ASYMMETRICAL &&
+                                 pull->then->verb == MU_VERB_STOP && !(sched->flags & MU_SCHED_BARE);
     uint32_t changed;
 
     if (!clone) {
@@ -856,8 +855,8 @@ pull_clone(struct mu_sched *sched, const struct mu_pull *pull)
 
         inner.then = mu_action_find(clone->children[i],
                                     mu_key(pull->then->verb), pull->node);
-        if (inner.then && (flags_of_parts(sched, inner.then, pull->node) &
-                           MU_FLAG_RUNNABLE)) {
+        if (inner.then &&
+            (reaches_blocked || (flags_of_parts(sched, inner.then, pull->node) & MU_FLAG_RUNNABLE))) {
             changed |= pull_resource(sched, clone->children[i], &inner);
         }
     }
