@@ -111,7 +111,8 @@ may_have_rival(const struct mu_sim *sim, uint32_t node, uint32_t other)
     const struct mu_check_stored *stored = sim->checks.stored;
 
     return state->is_unconfirmed && !state->is_quorate &&
-           stored[node].index == mu_state_sequence(state) && stored[node].epoch > stored[other].epoch;
+           stored[node].index == mu_state_sequence(state) &&
+           stored[node].epoch > stored[other].epoch;
 }
 
 /* A joiner can receive the state of a dead daemon while its own HELLO is in transit. No peer can

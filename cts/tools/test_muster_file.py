@@ -296,7 +296,8 @@ class FileTest(OnFile):
                       + (MEMBER % (2, "beta", 2, operation, 0, 0)).replace("<lrm ", count))
             with open(self.path, "w", encoding="utf-8") as file:
                 file.write('<cib validate-with="pacemaker-3.9" have-quorum="1">' + (CONFIGURATION % (primitive, ""))
-                           .replace("<nodes/>", '<nodes><node id="1" uname="alpha"/><node id="2" uname="beta"/></nodes>')
+                           .replace("<nodes/>", '<nodes><node id="1" uname="alpha"/>'
+                                    '<node id="2" uname="beta"/></nodes>')
                            .replace("<crm_config/>", '<crm_config><cluster_property_set id="o"><nvpair id="f" '
                                     'name="stonith-enabled" value="false"/></cluster_property_set></crm_config>')
                            + f"<status>{status}</status></cib>")
