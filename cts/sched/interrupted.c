@@ -236,7 +236,7 @@ static void
 started_check(const struct inspection *inspection, uint32_t begun)
 {
     const struct mu_snapshot *now = begin(inspection, begun);
-    const struct mu_plan *again = mu_sched_plan(inspection->arena, now, MU_SCHED_BARE);
+    const struct mu_plan *again = mu_sched_plan(inspection->arena, now, MU_SCHED_AHEAD);
     const struct lines before = lines_make(inspection, inspection->plan, begun);
     const struct lines after = lines_make(inspection, again, begun);
     bool is_known = false;
@@ -357,7 +357,7 @@ mu_interrupted_check(struct mu_arena *arena, const struct mu_snapshot *snapshot,
         const bool *is_ready;
         unsigned tried = 0;
 
-        inspection.plan = mu_sched_plan(arena, inspection.snapshot, MU_SCHED_BARE);
+        inspection.plan = mu_sched_plan(arena, inspection.snapshot, MU_SCHED_AHEAD);
         if (inspection.plan->actions_count == 0 || may_reconsider(&inspection)) {
             return;
         }

@@ -5,7 +5,10 @@
 /* Interrupted: what if a plan is made again while the last one is carried out?
  *
  * Whatever has just been started, the new plan knows it, and has besides just what
- * was left of the one before: nothing is done twice, and nothing is forgotten. */
+ * was left of the one before: nothing is done twice, and nothing is forgotten.
+ *
+ * This holds for the plan that the cluster runs. The bare plan can start a bundle before its
+ * prerequisite is ready, and the next plan must then restart that bundle. */
 
 #include "base/text.h"
 #include "sched/plan.h"
