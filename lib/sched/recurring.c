@@ -297,7 +297,7 @@ is_only_failure(const struct mu_sched *sched, const struct mu_sched_resource *re
 {
     const struct mu_status_node *node = sched->nodes[resource->assigned].status;
 
-    return !(sched->flags & MU_SCHED_BARE) && (resource->is_failed || resource->is_failure_ignored) &&
+    return !(sched->flags & MU_SCHED_BARE) &&
            !MU_ANY(known, node->resources, node->resources_count,
                    mu_text_is_instance(known->id, resource->name) &&
                        MU_ANY(op, known->ops, known->ops_count,
