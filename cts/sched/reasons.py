@@ -64,6 +64,7 @@ REGRESSIONS = (
     18009042,  # A failed demote blocks on an unclean node.
     18007996, 20002919,  # A group has an unmanaged promoted member.
     10007716,  # The order of the sum matters.
+    899538112,  # A group's promotion score exceeds INFINITY.
     262890,  # The score of a replica replaces an inherited ban.
 )
 
@@ -171,7 +172,8 @@ class Case:
             for whole in (instance, answer["parent"]):
                 printed = self.scores.get(("promotion", whole, name))
                 total = sum_of(reasons, True)
-                if printed is not None and total != printed:
+                # The scores of a group's members can add up to more than INFINITY.
+                if printed is not None and total != add(0, printed):
                     yield (f"{whole} on {name}: reasons for promotion "
                            f"{total}, printed {printed}")
 

@@ -107,16 +107,22 @@ score_of(struct mu_sched *sched, const struct mu_sched_resource *instance,
     return mu_text_parse_score(value, &score) == 0 ? score : 0;
 }
 
-/* The attribute that an agent sets for the promotion of an instance. */
+/* Returns the attribute that an agent sets for the promotion of an instance, or the sum of those of
+ * a group's members. */
 static const char *
 score_name(struct mu_sched *sched, const struct mu_sched_resource *instance)
 {
-    while (instance->children_count > 0) {
-        instance = instance->children[0];
+    const char *name = NULL;
+
+    if (!sched->annotator) {
+        return NULL;
     }
-    return sched->annotator
-               ? mu_text_make(sched->arena, "master-%s", instance->name)
-               : NULL;
+    for (uint32_t i = 0; i < instance->children_count; i++) {
+        const char *member = score_name(sched, instance->children[i]);
+
+        name = name ? mu_text_make(sched->arena, "%s + %s", name, member) : member;
+    }
+    return name ? name : mu_text_make(sched->arena, "master-%s", instance->name);
 }
 
 void
