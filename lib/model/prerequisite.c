@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "model/prerequisite.h"
 
-#include "base/arena.h"
 #include "base/array.h"
 #include "base/text.h"
 
@@ -58,18 +57,20 @@ delays_start(const struct mu_config_order *order)
            MU_ALL(set, order->sets, order->sets_count, brings_up(set->action));
 }
 
-bool
-mu_prerequisite_is_of_remote(const struct mu_config *config, uint32_t resource)
+const bool *
+mu_prerequisite_mark_all(struct mu_arena *arena, const struct mu_config *config)
 {
-    struct search search = {.config = config};
-    struct mu_arena arena;
-    bool is_needed;
+    struct search search = {.config = config,
+                            .is_needed = mu_arena_new(arena, bool, config->resources_count)};
+    bool has_any = false;
 
-    mu_arena_init(&arena, SIZE_MAX);
-    search.is_needed = mu_arena_new(&arena, bool, config->resources_count);
     for (uint32_t i = 0; i < config->nodes_count; i++) {
         if (config->nodes[i].remote_kind == MU_REMOTE_KIND_REMOTE) {
-            (void)resource_visit(&search, config->nodes[i].connection, true);
+            const uint32_t connection = config->nodes[i].connection;
+
+            (void)resource_visit(&search, connection, true);
+            has_any |= connection != MU_CONFIG_NONE &&
+                       config->resources[connection].parent != MU_CONFIG_NONE;
         }
     }
     while (search.is_changed) {
@@ -79,8 +80,24 @@ mu_prerequisite_is_of_remote(const struct mu_config *config, uint32_t resource)
                 order_visit(&search, &config->orders[i]);
             }
         }
+        has_any |= search.is_changed;
     }
-    is_needed = resource_visit(&search, resource, false);
+    for (uint32_t i = 0; has_any && i < config->resources_count; i++) {
+        search.is_needed[i] = resource_visit(&search, i, false);
+    }
+    return has_any ? search.is_needed : NULL;
+}
+
+bool
+mu_prerequisite_is_of_remote(const struct mu_config *config, uint32_t resource)
+{
+    struct mu_arena arena;
+    const bool *flags;
+    bool is_needed;
+
+    mu_arena_init(&arena, SIZE_MAX);
+    flags = mu_prerequisite_mark_all(&arena, config);
+    is_needed = flags && resource != MU_CONFIG_NONE && flags[resource];
     mu_arena_done(&arena);
     return is_needed;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "model/lookup.h"
+#include "model/prerequisite.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/former_agent.h"
@@ -36,6 +37,14 @@ mu_hidden_is_one_of_many(const struct mu_state *state, const char *id)
            !mu_hidden_has_former_name(state, id);
 }
 
+static bool
+is_remote_prerequisite(const struct mu_state *state, const struct mu_state_node *node,
+                       const char *id)
+{
+    return node->is_remote && node->remote.kind == MU_REMOTE_KIND_REMOTE && state->config &&
+           mu_prerequisite_is_of_remote(state->config, mu_state_find_primitive(state->config, id));
+}
+
 bool
 mu_hidden_is_instance(const struct mu_state *state, const struct mu_state_history *last)
 {
@@ -43,7 +52,8 @@ mu_hidden_is_instance(const struct mu_state *state, const struct mu_state_histor
     const struct mu_state_node *node = mu_state_find_node(state, last->node_id);
 
     return node && mu_evidence_get_activity(state, last) == MU_HOLD_YES &&
-           (mu_hidden_has_former_name(state, id) || mu_safety_is_undiscoverable(state, node, id)) &&
+           (mu_hidden_has_former_name(state, id) || mu_safety_is_undiscoverable(state, node, id) ||
+            is_remote_prerequisite(state, node, id)) &&
            !mu_removed_is_unconfigured(state, id) && mu_state_level(state) >= MU_FEATURE_HIDDEN;
 }
 

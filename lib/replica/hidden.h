@@ -5,7 +5,9 @@
 /* Hidden: tracks the active instances of configured resources that no planned probe would find.
  *
  * An instance is hidden if resource-discovery forbids its probe, or if a change of globally-unique
- * or replicas-per-host has given its resource another name than the one that its agent knows.
+ * or replicas-per-host has given its resource another name than the one that its agent knows. So is
+ * a prerequisite of a connection that runs on a remote node: if it is banned there, it starts
+ * elsewhere without that node's probe (safety.c).
  *
  * Invariant: where the record of another instance is forgotten and then probed, that of a hidden
  * instance stays until a probe under its own name, on its own node, contradicts it. Only

@@ -6,6 +6,7 @@
 #include "base/array.h"
 #include "model/discovery.h"
 #include "model/params.h"
+#include "model/prerequisite.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/hidden.h"
@@ -17,16 +18,43 @@ enum { ENTRY_SIZE = 6 * sizeof(uint64_t) };
 
 enum { RANKS_COUNT = 4 };
 
-/* 'has_limits' saves a search of all location constraints for each active instance. */
+/* What is looked up once, to save a search of all constraints for each active instance. */
+struct candidates {
+    bool has_limits;
+    const bool *is_prerequisite; /* Or null. */
+};
+
+static struct candidates
+candidates_find(const struct mu_state *state, struct mu_arena *arena)
+{
+    return (struct candidates){
+        .has_limits = state->config && mu_discovery_has_limits(state->config),
+        .is_prerequisite = state->config && state->remotes_count > 0
+                               ? mu_prerequisite_mark_all(arena, state->config)
+                               : NULL};
+}
+
 static bool
-is_saved(const struct mu_state *state, const struct mu_state_history *row, bool has_limits)
+is_candidate(const struct mu_state *state, struct candidates candidates, const char *resource)
+{
+    const uint32_t primitive = candidates.is_prerequisite
+                                   ? mu_state_find_primitive(state->config, resource)
+                                   : MU_CONFIG_NONE;
+
+    return candidates.has_limits ||
+           (primitive != MU_CONFIG_NONE && candidates.is_prerequisite[primitive]);
+}
+
+static bool
+is_saved(const struct mu_state *state, const struct mu_state_history *row,
+         struct candidates candidates)
 {
     if (row->slot != MU_SLOT_LAST || mu_evidence_get_activity(state, row) != MU_HOLD_YES) {
         return false;
     }
     /* A ban without discovery is the remedy for a failing probe, so that probe is not repeated. */
     return (mu_hidden_has_former_name(state, row->op.resource) ||
-            (has_limits &&
+            (is_candidate(state, candidates, row->op.resource) &&
              (strcmp(row->op.name, "monitor") != 0 || !mu_evidence_is_failure(row)))) &&
            mu_hidden_is_instance(state, row);
 }
@@ -36,12 +64,16 @@ static bool
 is_unwanted(const struct mu_state *state, uint32_t node_id, const char *resource,
             struct mu_arena *scratch)
 {
+    const uint32_t primitive = mu_state_find_primitive(state->config, resource);
+
     return mu_hidden_has_former_name(state, resource) ||
-           mu_discovery_forbids_start(&(struct mu_params_context){
-               .config = state->config,
-               .resource = mu_state_find_primitive(state->config, resource),
-               .node = mu_state_node_status(state, node_id, scratch),
-               .now_ms = state->wall_ms});
+           mu_discovery_is_banned(state->config, primitive,
+                                  mu_state_find_node(state, node_id)->name) ||
+           mu_discovery_forbids_start(
+               &(struct mu_params_context){.config = state->config,
+                                           .resource = primitive,
+                                           .node = mu_state_node_status(state, node_id, scratch),
+                                           .now_ms = state->wall_ms});
 }
 
 static size_t
@@ -80,7 +112,7 @@ mu_hidden_saved_make(const struct mu_state *state, struct mu_arena *arena, size_
     MU_VEC(struct mu_pair) containers = {0};
     struct mu_state_history_cursor cursor = {0};
     const struct mu_state_history *row;
-    const bool has_limits = state->config && mu_discovery_has_limits(state->config);
+    const struct candidates candidates = candidates_find(state, arena);
     size_t size = 0;
 
     if (mu_state_level(state) < MU_FEATURE_HIDDEN) {
@@ -96,7 +128,7 @@ mu_hidden_saved_make(const struct mu_state *state, struct mu_arena *arena, size_
         }
     }
     while ((row = mu_state_next_history(state, &cursor))) {
-        if (is_saved(state, row, has_limits)) {
+        if (is_saved(state, row, candidates)) {
             const struct mu_hidden_saved_instance instance = {
                 .node_id = row->node_id,
                 .boot_id = mu_state_find_node(state, row->node_id)->boot_id,
@@ -121,16 +153,18 @@ mu_hidden_saved_make(const struct mu_state *state, struct mu_arena *arena, size_
 static bool
 has_any(const struct mu_state *state)
 {
-    const bool has_limits = state->config && mu_discovery_has_limits(state->config);
     struct mu_state_history_cursor cursor = {0};
     const struct mu_state_history *row;
+    struct candidates candidates;
+    struct mu_arena arena;
 
-    while ((row = mu_state_next_history(state, &cursor))) {
-        if (is_saved(state, row, has_limits)) {
-            return true;
-        }
-    }
-    return MU_ANY(node, state->nodes, state->nodes_count, former_container_of(node));
+    mu_arena_init(&arena, SIZE_MAX);
+    candidates = candidates_find(state, &arena);
+    do {
+        row = mu_state_next_history(state, &cursor);
+    } while (row && !is_saved(state, row, candidates));
+    mu_arena_done(&arena);
+    return row || MU_ANY(node, state->nodes, state->nodes_count, former_container_of(node));
 }
 
 bool

@@ -348,7 +348,8 @@ is_ban_proof(const struct mu_state *state, const struct mu_state_node *node, uin
 }
 
 /* A node can be unreachable only because a prerequisite of a connection, such as a route, has not
- * started. Once an attempt has failed, a ban must suffice, or every cold start would fence it. */
+ * started. Once an attempt has failed, a ban must suffice, or every cold start would fence it. An
+ * instance that has not obeyed the ban yet stays on record; see hidden.h. */
 static bool
 is_banned_prerequisite(const struct mu_state *state, const struct mu_state_node *node,
                        uint32_t primitive)
