@@ -484,7 +484,7 @@ mu_core_is_idle(const struct mu_core *core)
             return false;
         }
     }
-    return !state->config || (!state->is_plan_dropped && state->plan_version == state->version);
+    return !state->config || !mu_runner_is_outdated(state);
 }
 
 bool

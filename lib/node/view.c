@@ -657,8 +657,8 @@ reuses_epoch(const struct mu_core *core, const struct mu_body_view *view)
 }
 
 /* Whether a view that does not follow ours is that of others who went on without
- * us, in a newer epoch: we were about to be fenced, hung for long, or were left
- * out when all of them began anew. It lets us in as a joiner, or leaves us out
+ * us, in a newer or reused epoch: we were about to be fenced, hung for long, or were
+ * left out when all of them began anew. It lets us in as a joiner, or leaves us out
  * still; either way our view is over, for two in one ring would be two clusters.
  * Never back to an older epoch: what was acknowledged since would be lost. */
 static bool

@@ -9,6 +9,7 @@
 #include "model/lookup.h"
 #include "model/params.h"
 #include "replica/evidence.h"
+#include "replica/runner.h"
 #include "replica/safety.h"
 #include "replica/unproven.h"
 
@@ -116,7 +117,7 @@ might_probe_be_pending(const struct mu_state *state, uint32_t node_id)
 {
     const struct mu_state_node *node = mu_state_find_node(state, node_id);
 
-    if (state->is_plan_dropped || state->plan_version != state->version) {
+    if (mu_runner_is_outdated(state)) {
         return true;
     }
     return MU_ANY(action, state->actions, state->actions_count,

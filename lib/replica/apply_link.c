@@ -609,8 +609,7 @@ connection_stop_apply(struct mu_apply *apply, struct mu_state_node *node)
     struct mu_state *state = apply->state;
     bool was_leaving = node->state == MU_NODE_STATE_LEAVING;
 
-    if (node->remote.is_unprobed && !state->is_plan_dropped &&
-        state->plan_version == state->version &&
+    if (node->remote.is_unprobed && !mu_runner_is_outdated(state) &&
         mu_state_level(state) >= MU_FEATURE_EARLY_CONNECTION) {
         mu_apply_remote_mark_probed(apply);
     }

@@ -102,6 +102,9 @@ mu_early_connection_unblock(struct mu_apply *apply)
             *mu_vec_add(apply->scratch, &deadlock.connections) = i;
         }
     }
+    if (deadlock.connections.count == 0) {
+        return false;
+    }
     is_follower = followers_mark(apply, &deadlock);
     for (size_t i = 0; i < deadlock.connections.count; i++) {
         is_changed |= inputs_drop(&state->actions[deadlock.connections.items[i]], is_follower);

@@ -959,9 +959,15 @@ mu_runner_is_held(const struct mu_state *state)
 }
 
 bool
+mu_runner_is_outdated(const struct mu_state *state)
+{
+    return state->is_plan_dropped || state->plan_version != state->version;
+}
+
+bool
 mu_runner_may_plan(const struct mu_state *state, const char *resource, enum mu_task task)
 {
-    bool is_planned = state->is_plan_dropped || state->plan_version != state->version;
+    bool is_planned = mu_runner_is_outdated(state);
 
     for (uint32_t i = 0; !is_planned && i < state->actions_count; i++) {
         const struct mu_state_action *action = &state->actions[i];

@@ -42,6 +42,9 @@ void mu_runner_resume(struct mu_state *state, const struct mu_state_node *node);
 /* Starts an operation outside the plan. 'like' is a copy of one that has ended. */
 void mu_runner_launch_unplanned(struct mu_apply *apply, const struct mu_pending_op *like);
 
+/* Returns whether the plan was dropped, or was made for an earlier state. */
+bool mu_runner_is_outdated(const struct mu_state *state);
+
 /* Tells whether the plan has 'task' for 'resource' and has not finished it, or is outdated.
  * MU_TASK_MONITOR stands for a probe. */
 bool mu_runner_may_plan(const struct mu_state *state, const char *resource, enum mu_task task);
