@@ -25,6 +25,7 @@ OWNERS: dict[str, set[str]] = {
     "expiry": {"expiry"},
     "fallback": {"fallback"},
     "force": {"force", "conflict"},
+    "handover": {"handover"},
     "jobs": {"jobs"},
     "lease": set(),
     "lease_report": {"lease_report"},

@@ -47,6 +47,7 @@ mu_core_new(void)
     mu_arena_init(&core->storage.kept_arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->storage.backlog.arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->fallback.arena, ARENA_SIZE_MAX);
+    mu_arena_init(&core->handover.arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->jobs.arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->remote_work.arena, ARENA_SIZE_MAX);
     mu_arena_init(&core->remote_loads.arena, ARENA_SIZE_MAX);
@@ -87,6 +88,7 @@ mu_core_free(struct mu_core *core)
     mu_arena_done(&core->storage.kept_arena);
     mu_arena_done(&core->storage.backlog.arena);
     mu_arena_done(&core->fallback.arena);
+    mu_arena_done(&core->handover.arena);
     mu_arena_done(&core->jobs.arena);
     mu_arena_done(&core->remote_work.arena);
     mu_arena_done(&core->remote_loads.arena);
@@ -234,6 +236,7 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
 static void
 consider(struct mu_core *core)
 {
+    mu_handover_consider(core);
     mu_view_consider(core);
     mu_fenced_consider(core);
     mu_client_expire(core);
@@ -311,6 +314,7 @@ mu_core_deadline(const struct mu_core *core)
         return MU_INSTANT_NEVER;
     }
     deadline = mu_instant_min(deadline, mu_view_deadline(core));
+    deadline = mu_instant_min(deadline, mu_handover_deadline(core));
     deadline = mu_instant_min(deadline, mu_outbox_deadline(core));
     deadline = mu_instant_min(deadline, mu_storage_deadline(core));
     deadline = mu_instant_min(deadline, mu_execution_deadline(core, &core->execution.local));

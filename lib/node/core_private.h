@@ -18,6 +18,7 @@
 #include "node/execution.h"
 #include "node/fallback.h"
 #include "node/force.h"
+#include "node/handover.h"
 #include "node/jobs.h"
 #include "node/lease.h"
 #include "node/lease_report.h"
@@ -79,6 +80,7 @@ struct mu_core {
     struct mu_core_storage storage;
     struct mu_core_fallback fallback;
     struct mu_core_membership membership;
+    struct mu_core_handover handover;
     struct mu_core_machine_id machine;
     struct mu_core_force force;
     struct mu_core_outbox outbox;

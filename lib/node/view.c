@@ -695,21 +695,6 @@ sync_begin(struct mu_core *core)
     core->is_changed = true;
 }
 
-/* The state right after the view that was just applied: joiners hold what
- * follows it. */
-static void
-snapshot_send(struct mu_core *core)
-{
-    struct mu_body_snapshot snapshot = {
-        .view = core->state.view,
-        .state = mu_state_encode(&core->state, &core->scratch),
-        .sequence = core->outbox.own_sequence};
-
-    (void)mu_outbox_send(
-        core, MU_MSG_SNAPSHOT, MU_LANE_BULK,
-        mu_body_encode(&core->scratch, mu_body_snapshot, &snapshot));
-}
-
 /* Tells the others, until they know, that we have the state of this view. */
 static void
 synced_owe(struct mu_core *core)
@@ -753,7 +738,6 @@ view_enter(struct mu_core *core, const struct mu_body_view *view)
 {
     struct mu_apply apply =
         mu_core_make_apply(core, view->source_id, core->incarnation);
-    bool has_joiners = false;
     const struct mu_state_node *own;
     const struct mu_config *superseded = NULL;
 
@@ -775,12 +759,7 @@ view_enter(struct mu_core *core, const struct mu_body_view *view)
         mu_storage_restore_down(core, &apply, superseded);
     }
     mu_core_settle_outcomes(core, &apply);
-    for (uint32_t i = 0; i < view->members_count; i++) {
-        has_joiners |= view->members[i].is_joiner;
-    }
-    if (view->source_id == core->node_id && has_joiners) {
-        snapshot_send(core);
-    }
+    mu_handover_begin(core, view);
     own = mu_state_find_node(&core->state, core->node_id);
     if (own && own->state == MU_NODE_STATE_PENDING) {
         join_finish(core); /* A ring came between the state and its receipt. */
