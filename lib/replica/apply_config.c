@@ -24,6 +24,7 @@
 #include "replica/removed.h"
 #include "replica/revision.h"
 #include "replica/unproven.h"
+#include "replica/waiver.h"
 #include "wire/delta.h"
 
 static const char empty_xml[] =
@@ -515,6 +516,7 @@ proposal_commit(struct mu_apply *apply)
     struct mu_state_proposal proposal = state->proposal;
     struct mu_removed former;
     struct mu_removed instances;
+    struct mu_waivers waivers;
     const char **bans;
     struct mu_outcome *outcome;
     int r;
@@ -528,6 +530,7 @@ proposal_commit(struct mu_apply *apply)
                              mu_state_level(state) >= MU_FEATURE_RULES_0_3);
     instances = mu_removed_list_instances(apply->scratch, state, state->config, former);
     bans = mu_apply_remote_list_bans(apply);
+    waivers = mu_waiver_list(apply);
     r = config_enforce(apply, &proposal);
     /* It was accepted when it was proposed, by the same reader. */
     if (r < 0) {
@@ -552,6 +555,7 @@ proposal_commit(struct mu_apply *apply)
     mu_removed_record_primitives(state, &instances);
     mu_unproven_retry_changed(apply);
     mu_inactive_set_drop_removed(state);
+    mu_waiver_doubt_new(apply, &waivers, &former);
     mu_state_forget_durations(state);
     mu_failure_record_revise(apply);
     mu_state_forget_locks(state);

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "model/lookup.h"
-#include "model/prerequisite.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/former_agent.h"
@@ -12,6 +11,7 @@
 #include "replica/removed.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
+#include "replica/waiver.h"
 
 bool
 mu_hidden_has_former_name(const struct mu_state *state, const char *id)
@@ -37,14 +37,6 @@ mu_hidden_is_one_of_many(const struct mu_state *state, const char *id)
            !mu_hidden_has_former_name(state, id);
 }
 
-static bool
-is_remote_prerequisite(const struct mu_state *state, const struct mu_state_node *node,
-                       const char *id)
-{
-    return node->is_remote && node->remote.kind == MU_REMOTE_KIND_REMOTE && state->config &&
-           mu_prerequisite_is_of_remote(state->config, mu_state_find_primitive(state->config, id));
-}
-
 bool
 mu_hidden_is_instance(const struct mu_state *state, const struct mu_state_history *last)
 {
@@ -53,7 +45,7 @@ mu_hidden_is_instance(const struct mu_state *state, const struct mu_state_histor
 
     return node && mu_evidence_get_activity(state, last) == MU_HOLD_YES &&
            (mu_hidden_has_former_name(state, id) || mu_safety_is_undiscoverable(state, node, id) ||
-            is_remote_prerequisite(state, node, id)) &&
+            mu_waiver_is_possible(state, node, mu_state_find_primitive(state->config, id))) &&
            !mu_removed_is_unconfigured(state, id) && mu_state_level(state) >= MU_FEATURE_HIDDEN;
 }
 
@@ -154,6 +146,30 @@ mu_hidden_on_result(struct mu_apply *apply, const struct mu_pending_op *pending,
     /* The record is better evidence than a probe, unless the role has changed. */
     return !has_exited ||
            result->rc != (mu_evidence_may_be_promoted(state, last) ? MU_RC_OK : MU_RC_PROMOTED);
+}
+
+const struct mu_state_history *
+mu_hidden_record_unverified(struct mu_state *state, uint32_t node_id, const char *resource,
+                            struct mu_agent_spec agent, bool may_be_promoted)
+{
+    struct mu_state_history *row;
+
+    (void)mu_state_forget(state,
+                          &(struct mu_state_filter){.node_id = node_id, .resource = resource});
+    row = mu_state_put_history(state, &(struct mu_state_history){.node_id = node_id,
+                                                                 .op.resource = resource,
+                                                                 .op.name = "monitor",
+                                                                 .slot = MU_SLOT_LAST});
+    row->rc = row->expected_rc = may_be_promoted ? MU_RC_PROMOTED : MU_RC_OK;
+    row->status = MU_OP_STATUS_DONE;
+    row->agent_class =
+        state->config->resources[mu_state_find_primitive(state->config, resource)].agent_class;
+    row->agent.class_name = mu_state_text(state, agent.class_name);
+    row->agent.provider = mu_state_text(state, agent.provider);
+    row->agent.type = mu_state_text(state, agent.type);
+    row->call_id = state->next_call_id++;
+    row->changed_ms = state->wall_ms;
+    return row;
 }
 
 bool

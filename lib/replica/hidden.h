@@ -6,8 +6,7 @@
  *
  * An instance is hidden if resource-discovery forbids its probe, or if a change of globally-unique
  * or replicas-per-host has given its resource another name than the one that its agent knows. So is
- * a prerequisite of a connection that runs on a remote node: if it is banned there, it starts
- * elsewhere without that node's probe (safety.c).
+ * a prerequisite of a connection that runs on a remote node; see waiver.h.
  *
  * Invariant: where the record of another instance is forgotten and then probed, that of a hidden
  * instance stays until a probe under its own name, on its own node, contradicts it. Only
@@ -32,6 +31,12 @@ bool mu_hidden_launch_probe(struct mu_apply *apply, const struct mu_state_node *
 /* Applies the result of such a probe. Returns false if it is to be recorded like any other. */
 bool mu_hidden_on_result(struct mu_apply *apply, const struct mu_pending_op *pending,
                          const struct mu_op_result *result);
+
+/* Replaces the history of a configured resource on a node with a record that it is active there. */
+const struct mu_state_history *mu_hidden_record_unverified(struct mu_state *state, uint32_t node_id,
+                                                           const char *resource,
+                                                           struct mu_agent_spec agent,
+                                                           bool may_be_promoted);
 
 /* Returns whether 'last' shows a hidden instance that no agent has reported, as after a cold start;
  * see hidden_saved.h. */

@@ -35,14 +35,13 @@ candidates_find(const struct mu_state *state, struct mu_arena *arena)
 }
 
 static bool
-is_candidate(const struct mu_state *state, struct candidates candidates, const char *resource)
+is_prerequisite(const struct mu_state *state, struct candidates candidates, const char *resource)
 {
     const uint32_t primitive = candidates.is_prerequisite
                                    ? mu_state_find_primitive(state->config, resource)
                                    : MU_CONFIG_NONE;
 
-    return candidates.has_limits ||
-           (primitive != MU_CONFIG_NONE && candidates.is_prerequisite[primitive]);
+    return primitive != MU_CONFIG_NONE && candidates.is_prerequisite[primitive];
 }
 
 static bool
@@ -54,7 +53,8 @@ is_saved(const struct mu_state *state, const struct mu_state_history *row,
     }
     /* A ban without discovery is the remedy for a failing probe, so that probe is not repeated. */
     return (mu_hidden_has_former_name(state, row->op.resource) ||
-            (is_candidate(state, candidates, row->op.resource) &&
+            is_prerequisite(state, candidates, row->op.resource) ||
+            (candidates.has_limits &&
              (strcmp(row->op.name, "monitor") != 0 || !mu_evidence_is_failure(row)))) &&
            mu_hidden_is_instance(state, row);
 }
@@ -228,25 +228,15 @@ instance_restore(struct mu_state *state, const struct mu_hidden_saved_instance *
 {
     const struct mu_state_node *node = mu_state_find_node(state, instance->node_id);
     const uint32_t primitive = mu_state_find_primitive(state->config, instance->resource);
-    struct mu_state_history *row;
+    const struct mu_state_history *row;
 
     if (!node || node->state == MU_NODE_STATE_DOWN || mu_remotes_was_down(node) ||
         primitive == MU_CONFIG_NONE || !needs_probe(state, node, instance, scratch) ||
         mu_evidence_find_last_op(state, node->id, instance->resource)) {
         return;
     }
-    row = mu_state_put_history(state, &(struct mu_state_history){.node_id = node->id,
-                                                                 .op.resource = instance->resource,
-                                                                 .op.name = "monitor",
-                                                                 .slot = MU_SLOT_LAST});
-    row->rc = row->expected_rc = instance->may_be_promoted ? MU_RC_PROMOTED : MU_RC_OK;
-    row->status = MU_OP_STATUS_DONE;
-    row->agent_class = state->config->resources[primitive].agent_class;
-    row->agent.class_name = mu_state_text(state, instance->agent.class_name);
-    row->agent.provider = mu_state_text(state, instance->agent.provider);
-    row->agent.type = mu_state_text(state, instance->agent.type);
-    row->call_id = state->next_call_id++;
-    row->changed_ms = state->wall_ms;
+    row = mu_hidden_record_unverified(state, node->id, instance->resource, instance->agent,
+                                      instance->may_be_promoted);
     if (!mu_hidden_is_instance(state, row)) {
         /* The plan has the probe. */
         (void)mu_state_forget(

@@ -11,7 +11,6 @@
 #include "model/discovery.h"
 #include "model/lookup.h"
 #include "model/params.h"
-#include "model/prerequisite.h"
 #include "model/stateless.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
@@ -21,6 +20,7 @@
 #include "replica/remotes.h"
 #include "replica/removed.h"
 #include "replica/unproven.h"
+#include "replica/waiver.h"
 #include "sched/mounted.h"
 
 enum { TARGETS_MAX = 4, PROBES_MAX = 32, SCRATCH_SIZE_MAX = 1 << 30 };
@@ -347,19 +347,6 @@ is_ban_proof(const struct mu_state *state, const struct mu_state_node *node, uin
            mu_discovery_is_banned(state->config, primitive, node->name);
 }
 
-/* A node can be unreachable only because a prerequisite of a connection, such as a route, has not
- * started. Once an attempt has failed, a ban must suffice, or every cold start would fence it. An
- * instance that has not obeyed the ban yet stays on record; see hidden.h. */
-static bool
-is_banned_prerequisite(const struct mu_state *state, const struct mu_state_node *node,
-                       uint32_t primitive)
-{
-    return node->remote.attempts > 0 && node->remote.kind == MU_REMOTE_KIND_REMOTE &&
-           mu_state_level(state) >= MU_FEATURE_EARLY_CONNECTION &&
-           mu_discovery_is_banned(state->config, primitive, node->name) &&
-           mu_prerequisite_is_of_remote(state->config, primitive);
-}
-
 /* Tells whether a remote node that is not connected might run more than its record names. */
 static bool
 is_remote_unknown(const struct mu_state *state, const struct mu_state_node *node,
@@ -373,7 +360,7 @@ is_remote_unknown(const struct mu_state *state, const struct mu_state_node *node
     return (node->is_unheard || node->remote.is_unprobed) && needs_proof && config &&
            (primitive == MU_CONFIG_NONE ||
             (may_host(config, primitive, node) && !is_ban_proof(state, node, primitive) &&
-             !is_banned_prerequisite(state, node, primitive)));
+             !(node->remote.attempts > 0 && mu_waiver_applies(state, node, primitive))));
 }
 
 static bool
@@ -980,7 +967,8 @@ bool
 mu_safety_must_keep_history(const struct mu_state *state, const struct mu_state_node *node,
                             const char *resource)
 {
-    if (mu_removed_is_unconfigured(state, resource) || mu_hidden_has_former_name(state, resource)) {
+    if (mu_removed_is_unconfigured(state, resource) || mu_hidden_has_former_name(state, resource) ||
+        mu_waiver_applies(state, node, mu_state_find_primitive(state->config, resource))) {
         return mu_safety_hold(state, node, resource) == MU_HOLD_YES;
     }
     return mu_safety_is_undiscoverable(state, node, resource) &&
