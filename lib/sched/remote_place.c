@@ -96,6 +96,21 @@ is_dependency(const struct mu_ordering *ordering)
            ordering->then_key == mu_key(MU_VERB_START);
 }
 
+/* A move for balance alone would disconnect the node, whose absence then undoes the move. */
+static void
+prerequisite_keep(struct mu_sched *sched, struct mu_sched_resource *resource)
+{
+    for (uint32_t i = 0; i < resource->children_count; i++) {
+        prerequisite_keep(sched, resource->children[i]);
+    }
+    if (resource->children_count == 0 && resource->is_managed && resource->stickiness == 0 &&
+        resource->running_on.count == 1 &&
+        resource->scores[resource->running_on.items[0]] != MU_SCORE_ABSENT) {
+        mu_score_give(sched, resource, resource->running_on.items[0], 1,
+                      &(struct mu_plan_reason){.kind = MU_REASON_STICKINESS});
+    }
+}
+
 /* 'needed_by' has, for each resource, the last node that was found to need it. */
 static void
 prerequisites_ban(struct mu_sched *sched, const struct mu_sched_node *node,
@@ -116,14 +131,17 @@ prerequisites_ban(struct mu_sched *sched, const struct mu_sched_node *node,
                 needed_by[mu_state_top(ordering->then_resource)->index] != node) {
                 continue;
             }
-            needed_by[first->index] = node;
-            has_grown = true;
             /* Moving it away would restart the node. A clone has other instances to go first. */
             if (!mu_state_has_instances(first) && !mu_state_runs_on(first, node->index)) {
+                if (!needed_by[first->index] && !first->is_connection) {
+                    prerequisite_keep(sched, first);
+                }
                 mu_score_give(sched, first, node->index, -MU_SCORE_INFINITY,
                               &(struct mu_plan_reason){.kind = MU_REASON_PREREQUISITE,
                                                        .source = ordering->id});
             }
+            needed_by[first->index] = node;
+            has_grown = true;
         }
     }
 }

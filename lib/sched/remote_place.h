@@ -39,7 +39,8 @@ void mu_remote_place_allow_awaited(struct mu_sched *sched, const struct mu_sched
 void mu_remote_place_update_node(struct mu_sched *sched,
                                  const struct mu_sched_resource *connection);
 
-/* Keeps a resource off the remote nodes that are ordered after it. Pacemaker lacks this rule. */
+/* Keeps a resource off the remote nodes that are ordered after it, and gives it a stickiness of
+ * at least 1. Pacemaker lacks this rule. */
 void mu_remote_place_ban_prerequisites(struct mu_sched *sched);
 
 #endif /* MU_SCHED_REMOTE_PLACE_H */
