@@ -454,6 +454,11 @@ steps_restart(struct mu_sched *sched, struct mu_sched_resource *resource,
                     (next == MU_ROLE_PROMOTED && move->needs_promote));
         role = next;
     }
+    /* The stops elsewhere imply a start. Pacemaker really runs it if the instance is demoted. */
+    if (resource->role > resource->next_role && is_expected(resource, resource->assigned) &&
+        !(sched->flags & MU_SCHED_BARE)) {
+        start_on(sched, resource, resource->assigned, false);
+    }
     resource->is_restarting = false;
 }
 
