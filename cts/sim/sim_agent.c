@@ -565,9 +565,10 @@ report(struct mu_sim *sim, const struct mu_sim_op *op, int32_t rc)
     if (op->is_tunable) {
         event->op_result.restart_params = " place ";
     }
-    if (op->end == MU_OP_END_EXITED &&
-        ((is_named(op, "stop") && rc == RC_OK) ||
-         (is_named(op, "monitor") && denies(op, rc)))) {
+    /* A start that reports a missing installation has started nothing, like a missing agent. */
+    if ((is_named(op, "start") && rc == MU_RC_NOT_INSTALLED && !instance->is_active) ||
+        (op->end == MU_OP_END_EXITED && ((is_named(op, "stop") && rc == RC_OK) ||
+                                         (is_named(op, "monitor") && denies(op, rc))))) {
         instance->undone_us = instance->may_be_known_active
                                   ? sim->world.now_us
                                   : instance->undone_us;
