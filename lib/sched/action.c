@@ -6,6 +6,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "sched/bundle.h"
+#include "sched/fence.h"
 #include "sched/node_state.h"
 
 static bool
@@ -600,5 +601,6 @@ mu_action_is_in_plan(const struct mu_sched *sched,
         return false;
     }
     node = &sched->nodes[action->node];
-    return mu_state_is_well(node) || (node->is_guest && !node->needs_reset);
+    return mu_state_is_well(node) || (node->is_guest && !node->needs_reset) ||
+           (action->key == mu_key(MU_VERB_MONITOR) && mu_fence_lets_leave(sched, node));
 }

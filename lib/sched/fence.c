@@ -32,6 +32,13 @@ has_managed(const struct mu_sched *sched)
     return false;
 }
 
+bool
+mu_fence_lets_leave(const struct mu_sched *sched, const struct mu_sched_node *node)
+{
+    return node->is_online && node->is_shutting_down && !node->is_remote &&
+           !(sched->flags & MU_SCHED_BARE) && !has_managed(sched);
+}
+
 /* Sets 'fence->in_flight' if that node is being fenced already. */
 static void
 flight_mark_fence(struct mu_sched *sched, struct mu_sched_action *fence)
