@@ -461,6 +461,9 @@ mu_recurring_act(struct mu_sched *sched, struct mu_sched_resource *resource)
         sched->nodes[resource->assigned].is_in_maintenance) {
         return;
     }
+    if (!resource->is_managed && resource->is_stop_pending && resource->pending_node == resource->assigned) {
+        return; /* No start follows the stop in progress, so a monitor would fail. */
+    }
     if (resource->is_restored && (sched->is_maintenance || resource->traits->is_in_maintenance)) {
         return; /* The next plan would cancel its monitors. */
     }
