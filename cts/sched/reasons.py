@@ -64,6 +64,8 @@ REGRESSIONS = (
     18009042,  # A failed demote blocks on an unclean node.
     18007996, 20002919,  # A group has an unmanaged promoted member.
     10007716,  # The order of the sum matters.
+    901000467,  # A start without a result follows a failure with on-fail=demote.
+    901014253,  # A colocation takes the node from the first member of a promotable group.
     899538112,  # A group's promotion score exceeds INFINITY.
     262890,  # The score of a replica replaces an inherited ban.
 )

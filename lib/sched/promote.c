@@ -198,11 +198,12 @@ static void
 role_note(struct mu_sched *sched, struct mu_sched_resource *instance,
           int32_t score)
 {
+    const enum mu_role next_role = mu_order_state_of(instance, false);
     const struct mu_sched_resource *part = instance;
     struct mu_plan_reason reason = {.kind = MU_REASON_QUORUM};
 
     for (uint32_t i = 0; i < instance->children_count; i++) {
-        if (instance->children[i]->next_role == instance->next_role) {
+        if (instance->children[i]->next_role == next_role) {
             part = instance->children[i];
         }
     }
@@ -214,6 +215,11 @@ role_note(struct mu_sched *sched, struct mu_sched_resource *instance,
     } else if (part->failed_op) {
         reason.kind = MU_REASON_FAILED;
         reason.op = part->failed_op;
+    } else if (part != instance && part->assigned == MU_STATE_NONE) {
+        reason = (struct mu_plan_reason){.kind = MU_REASON_COLOCATION,
+                                         .source = instance->id,
+                                         .other = part->index,
+                                         .other_node = MU_STATE_NONE};
     }
     promotion_note(sched, instance, score, &reason);
 }
@@ -262,6 +268,7 @@ choice_scores_keep(struct mu_sched *sched, struct mu_sched_resource *resource)
 static void
 colocations_add(struct mu_sched *sched, struct mu_sched_resource *instance, bool is_settled)
 {
+    struct mu_sched_resource *first = instance->children_count > 0 ? instance->children[0] : instance;
     struct mu_colocations found = {0};
 
     mu_colocate_this_with(sched, instance, &found);
@@ -271,7 +278,7 @@ colocations_add(struct mu_sched *sched, struct mu_sched_resource *instance, bool
     for (size_t i = 0; i < found.list.count; i++) {
         const struct mu_colocation *colocation = found.list.items[i];
         int32_t before = instance->promotion_own;
-        bool was_placed = mu_instance_node_of(instance) != MU_STATE_NONE;
+        bool was_placed = first->assigned != MU_STATE_NONE;
         int32_t added = mu_colocate_apply(sched, instance, colocation->primary, colocation);
         struct mu_plan_reason reason = {.kind = MU_REASON_COLOCATION,
                                         .is_apart = colocation->score < 0,
@@ -292,10 +299,11 @@ colocations_add(struct mu_sched *sched, struct mu_sched_resource *instance, bool
                                : instance->promotion_own - before,
                            &reason);
         }
-        if (was_placed && mu_instance_node_of(instance) == MU_STATE_NONE) {
+        if (was_placed && first->assigned == MU_STATE_NONE) {
             reason.node = MU_STATE_NONE;
             reason.numbers[1] = 1; /* Its scores stay as they are. */
-            mu_explain_add_reason(sched, instance, &reason);
+            mu_explain_add_reason(
+                sched, mu_instance_node_of(instance) == MU_STATE_NONE ? instance : first, &reason);
         }
     }
 }
