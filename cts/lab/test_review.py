@@ -394,6 +394,12 @@ class Review(LabTest):
                       self.done("configure", "clone", "webs", "web", "meta", "clone-max=2000").stderr)
         self.assertNotIn("exceeds the limit", self.done("node", "attribute", "node1", "set", "rack", "1").stderr)
 
+    def test_a_prerequisite_without_a_ban_is_reported(self):
+        text = "primitive far ocf:pacemaker:remote meta target-role=Stopped\norder route Mandatory: web far\n"
+        for more, count in ("", 1), ("location near web -inf: far", 0):
+            response = self.command("root", "configure", "load", "update", "-", text=text + more)
+            self.assertEqual(json.dumps(response["diagnostics"]).count("is not banned from remote node"), count)
+
     def test_concurrent_writers_all_succeed(self):
         self.lab.shell("node1", "seq 16 | xargs -P16 -I@ muster node attribute node1 set writer-@ on")
         self.assertEqual(len(set(re.findall(r"writer-\d+", self.configuration()))), 16)

@@ -6,7 +6,9 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "job/job.h"
+#include "model/discovery.h"
 #include "model/params.h"
+#include "model/prerequisite.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
 #include "review/rule.h"
@@ -81,6 +83,57 @@ new_agents_check(struct mu_review *review)
     }
 }
 
+/* Returns a remote node whose probe the prerequisite 'resource' waits for, or null. */
+static const char *
+unbanned_node_find(const struct mu_config *config, const bool *is_prerequisite, uint32_t resource)
+{
+    const struct mu_config_resource *one =
+        resource != MU_CONFIG_NONE && is_prerequisite && is_prerequisite[resource]
+            ? &config->resources[resource]
+            : NULL;
+    const struct mu_config_node *node =
+        one && one->kind == MU_RESOURCE_PRIMITIVE && !one->is_implied &&
+                one->agent_class != MU_AGENT_FENCE && one->remote_node == MU_CONFIG_NONE &&
+                one->guest_node == MU_CONFIG_NONE
+            ? MU_FIND(other, config->nodes, config->nodes_count,
+                      other->remote_kind == MU_REMOTE_KIND_REMOTE &&
+                          !mu_discovery_is_banned(config, resource, other->name))
+            : NULL;
+
+    return node ? node->name : NULL;
+}
+
+/* Reports the first prerequisite of a connection that this change leaves without a ban. */
+static void
+prerequisites_check(struct mu_review *review)
+{
+    const struct mu_config *before =
+        review->outcome->before ? review->outcome->before->config : NULL;
+    const struct mu_config *after = review->outcome->after->config;
+    const bool *is_needed = after->options.fencing_enabled && after->options.startup_fencing
+                                ? mu_prerequisite_mark_all(review->arena, after)
+                                : NULL;
+    const bool *was_needed =
+        is_needed && before ? mu_prerequisite_mark_all(review->arena, before) : NULL;
+
+    for (uint32_t i = 0; is_needed && i < after->resources_count; i++) {
+        const char *id = after->resources[i].id;
+        const char *node = unbanned_node_find(after, is_needed, i);
+
+        if (node && !(was_needed && unbanned_node_find(before, was_needed,
+                                                       mu_config_find_resource(before, id)))) {
+            const char *message = mu_text_make(
+                review->arena,
+                "a remote connection is ordered after \"%s\", which is not banned from remote node \"%s\"; if that node is reachable only through the resource, every restart of the cluster fences the node",
+                id, node);
+
+            mu_rule_report(review, id, message)->remedies.advice =
+                "ban the resource from all remote nodes; see \"Connections with a prerequisite\" in muster-remote(7)";
+            return;
+        }
+    }
+}
+
 void
 mu_rule_check_fencing(struct mu_review *review)
 {
@@ -91,6 +144,7 @@ mu_rule_check_fencing(struct mu_review *review)
         return;
     }
     new_agents_check(review);
+    prerequisites_check(review);
     for (size_t i = 0; i < fencings->count; i++) {
         if (fencings->items[i].warning) {
             (void)mu_rule_report(review, fencings->items[i].node, fencings->items[i].warning);
