@@ -415,7 +415,7 @@ START_TEST(possible_fencing_of_a_remote_node)
     check_warning(with, "node \"r1\" would be fenced if it does not answer, and");
     configure(with);
     check_warning(with, NULL);
-    check_warning(moved, "node \"r1\" would be fenced if it does not answer with the changed");
+    check_warning(moved, "node \"r1\" would be fenced if it cannot be reached after");
     configure(config_read("force-empty.xml"));
     configure(config_read("five.xml"));
     check_warning(with, "remote node \"r1\" was removed");

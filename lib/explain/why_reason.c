@@ -523,7 +523,7 @@ dependent_text(const struct mu_why *why, const struct mu_plan_reason *reason,
     } else if (score >= 0) {
         wish = "prefers this node";
     }
-    return mu_text_make(why->arena, "%s, which follows it through %s %s, %s%s",
+    return mu_text_make(why->arena, "%s, which is placed with it by %s %s, %s%s",
                         instance_name(why, reason->other), of, reason->source, wish,
                         mu_state_is_infinite(score)
                             ? ""
@@ -731,7 +731,7 @@ state_text(const struct mu_why *why, const struct mu_plan_reason *reason)
         [MU_REASON_MEMBERS_ONLY] =
             "this type of resource cannot run on a remote node",
         [MU_REASON_FAILBACK] = "it ran there before the cluster update",
-        [MU_REASON_PREREQUISITE] = "that node is ordered to start after it",
+        [MU_REASON_PREREQUISITE] = "the connection to that node depends on it",
         [MU_REASON_RECONNECT] = "the remote node is unreachable; waiting to retry the connection",
         [MU_REASON_LEAVING] = "its remote node is shutting down",
         [MU_REASON_AVOIDED] = "its last connection to the remote node failed or was lost",

@@ -146,8 +146,8 @@ describe_fencing_risk(const struct mu_review_outcome *outcome, const struct mu_s
                "separate change, or leave it out";
     }
     if (old && new &&strcmp(old, new) != 0 && !mu_remotes_runs_nothing(state, node)) {
-        return "if it does not answer with the changed address or key of its connection; put the "
-               "node in standby first";
+        return "if it cannot be reached after this change of its address or key; to avoid that "
+               "risk, put the node in standby before such a change";
     }
     return NULL;
 }

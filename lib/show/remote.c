@@ -281,6 +281,15 @@ mu_show_remote_diagnose_node(const struct mu_status_context *context,
         problem.message = "the connection was lost, and the node's resources are left in place";
         problem.detail = is_paused ? "the cluster keeps trying to connect"
                                    : "the node will be fenced unless a member can connect to it";
+        if (!connection_failure_text(node) && !mu_state_is_left_alone(node)) {
+            problem.message =
+                "the cluster has stopped the connection, and the node's resources are left in place";
+            problem.detail =
+                mu_text_make(arena,
+                             "the cluster will connect again, and fences the node only "
+                             "if that fails; for the cause, run: muster why %s",
+                             node->name);
+        }
         if (!is_paused && !mu_state_is_left_alone(node)) {
             add_next_step(context, node, &problem, arena);
         }

@@ -334,7 +334,7 @@ readiness_print(const json_t *readiness)
     const json_t *one;
     size_t i;
 
-    mu_output_format("Next failover: %s%s\n", mu_field_text(readiness, "state"),
+    mu_output_format("Failover readiness: %s%s\n", mu_field_text(readiness, "state"),
                      mu_field_text_equals(readiness, "state", "unknown")
                          ? " (no check has failed, but some have no current result)"
                          : "");
