@@ -928,6 +928,15 @@ START_TEST(a_resource_on_two_nodes_is_a_problem)
         "active on 2 nodes");
     ck_assert_str_eq(text_of(answer, "health"), "degraded");
     json_decref(answer);
+
+    /* A stop in progress does not end the problem. */
+    before[0].is_duplicated = before[0].is_pending = true;
+    before[0].pending_task = "stop";
+    sight.is_idle = false;
+    answer = mu_show_status(&sight, &arena);
+    ck_assert_str_eq(text_of(answer, "health"), "degraded");
+    ck_assert_ptr_nonnull(find(json_object_get(answer, "problems"), "what", "web"));
+    json_decref(answer);
 }
 END_TEST
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "sched/active.h"
 
+#include "base/array.h"
 #include "sched/score.h"
 
 /* A live migration is active on its source and its target. */
@@ -15,6 +16,15 @@ is_arriving(const struct mu_sched_resource *resource)
         found += node == resource->migrate_source || node == resource->migrate_target;
     }
     return found == 2 && resource->running_on.count == 2;
+}
+
+bool
+mu_active_is_duplicated(const struct mu_sched *sched, const struct mu_sched_resource *resource)
+{
+    return resource->running_on.count > 1 && !is_arriving(resource) && !resource->is_failed &&
+           !resource->is_removed && !resource->is_presumed && !resource->traits->is_stateless &&
+           MU_ALL(node, resource->running_on.items, resource->running_on.count,
+                  mu_state_is_well(&sched->nodes[*node]) && !sched->nodes[*node].is_held);
 }
 
 void

@@ -14,6 +14,11 @@ void mu_active_add(struct mu_sched *sched, struct mu_sched_resource *resource, u
  * instances. */
 void mu_active_add_known(struct mu_sched_resource *resource, uint32_t node);
 
+/* Returns whether agents have reported a primitive as running on several nodes, which neither a
+ * live migration nor a failure explains. */
+bool mu_active_is_duplicated(const struct mu_sched *sched,
+                             const struct mu_sched_resource *resource);
+
 /* Allows no action on 'resource' until an administrator intervenes. */
 void mu_active_block(struct mu_sched_resource *resource);
 

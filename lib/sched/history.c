@@ -955,6 +955,7 @@ op_replay(struct mu_history *history)
     history->rc = op->rc;
     /* Only a stop can succeed where the resource does not run, or its agent is missing. */
     history->resource->may_not_migrate |= op->is_presumed;
+    history->resource->is_presumed |= op->is_presumed;
     if (op->status == MU_OP_STATUS_PENDING) {
         op_pending(history);
         return;
@@ -1078,8 +1079,9 @@ answer_apply(struct mu_history *history, enum mu_answer answer)
     case MU_ANSWER_DEMOTE:
         resource->is_failed = true;
         resource->is_demote_on_fail = true;
-        (void)mu_action_of(sched, resource, MU_VERB_DEMOTE, history->node,
-                           true);
+        mu_explain_set_cause(sched,
+                             mu_action_of(sched, resource, MU_VERB_DEMOTE, history->node, true),
+                             mu_names_failure(sched->arena, history->last_failure));
         break;
     }
 }

@@ -140,6 +140,7 @@ struct mu_plan_placement {
     enum mu_role role;
     bool is_failed, is_blocked, is_managed, is_removed, is_disabled;
     bool is_failure_ignored;  /* It failed with on-fail=ignore. */
+    bool is_duplicated;       /* In the first row of an instance: see mu_active_is_duplicated(). */
     uint32_t pending_node;    /* Where 'pending_task' runs, or NONE. */
     bool is_pending;          /* An operation on it is in flight. */
     const char *pending_task; /* Which, or null. */

@@ -8,6 +8,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "sched/action.h"
+#include "sched/active.h"
 #include "sched/history.h"
 #include "sched/outline.h"
 #include "sched/promote.h"
@@ -71,6 +72,7 @@ placements_list(struct mu_sched *sched, uint32_t *ret_count)
                 .is_removed = resource->is_removed,
                 .is_disabled = resource->is_target_stopped,
                 .is_failure_ignored = resource->is_failure_ignored,
+                .is_duplicated = j == 0 && mu_active_is_duplicated(sched, resource),
                 .pending_node = resource->pending_node,
                 .is_pending = resource->pending_task != NULL,
                 .pending_task = resource->pending_task,

@@ -235,7 +235,7 @@ stop_cause(struct mu_sched *sched, const struct mu_sched_resource *resource,
     if (resource->is_failed) {
         return failure_text(sched, resource);
     }
-    if (resource->is_stop_pending) {
+    if (resource->is_stop_pending && resource->pending_node == node) {
         return "the result of its stop is unknown";
     }
     if (resource->migrate_target != MU_STATE_NONE) {

@@ -779,6 +779,9 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
                      (instance->after && instance->after->role > MU_ROLE_STOPPED &&
                       !instance->is_blocked);
 
+    if (instance->is_duplicated && instance->next) {
+        return "the cluster is stopping it as multiple-active requires; then check its data";
+    }
     if (report->lacks_fencing) {
         return "configure a fence device (list the agents with: muster ra list "
                "stonith); or, to fence by watchdog, run: muster configure property "
@@ -854,7 +857,7 @@ add_unplaced(struct report *report)
         const struct mu_tree_item *one = report->tree->instances[i];
         bool needs_cleanup;
 
-        if ((!one->is_blocked && is_excused(one)) ||
+        if ((!one->is_blocked && !one->is_duplicated && is_excused(one)) ||
             mu_history_index_find(&report->histories, one->resource).has_failed) {
             continue;
         }

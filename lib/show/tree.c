@@ -121,7 +121,7 @@ instance_state_reason(const struct build *build, const struct mu_tree_item *item
     if (after->reason) {
         return after->reason;
     }
-    if (is_active_twice(build, item) && !item->pending) {
+    if (item->is_duplicated || (is_active_twice(build, item) && !item->pending)) {
         return mu_text_make(build->arena, "active on %u nodes", item->nodes_count);
     }
     if (after->node != MU_PLAN_NONE && after->role > MU_ROLE_STOPPED && !is_there) {
@@ -193,6 +193,7 @@ instance_make(const struct build *build, const struct mu_plan_placement *places,
         .pending = places->pending_task,
         .pending_node = places->pending_node,
         .is_failure_ignored = places->is_failure_ignored,
+        .is_duplicated = places->is_duplicated,
         .is_failed = places->is_failed,
         .is_blocked = places->is_blocked,
         .is_managed = places->is_managed,
