@@ -398,7 +398,7 @@ class Review(LabTest):
         text = "primitive far ocf:pacemaker:remote meta target-role=Stopped\norder route Mandatory: web far\n"
         for more, count in ("", 1), ("location near web -inf: far", 0):
             response = self.command("root", "configure", "load", "update", "-", text=text + more)
-            self.assertEqual(json.dumps(response["diagnostics"]).count("is not banned from remote node"), count)
+            self.assertEqual(json.dumps(response.get("diagnostics")).count("is not banned from remote node"), count)
 
     def test_concurrent_writers_all_succeed(self):
         self.lab.shell("node1", "seq 16 | xargs -P16 -I@ muster node attribute node1 set writer-@ on")
