@@ -94,8 +94,19 @@ mu_sim_partial_change(struct mu_sim *sim)
         }
         if (site->changes_agent && chance(sim, 500)) {
             self->agent = draw(sim, 0, MU_SIM_PARTIAL_AGENTS - 1);
+            site->has_former_agent = true;
             site->is_untracked |= can_lose_former_agent(sim);
         }
+    }
+}
+
+void
+mu_sim_partial_note_downgrade(struct mu_sim *sim)
+{
+    for (uint32_t i = 0; i < MU_SIM_PARTIALS_MAX; i++) {
+        struct mu_sim_partial_site *site = &sim->partials.sites[i];
+
+        site->is_untracked |= site->has_former_agent && can_lose_former_agent(sim);
     }
 }
 

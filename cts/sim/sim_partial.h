@@ -46,6 +46,7 @@ struct mu_sim_partial_site { /* For the whole run. Masks have a bit for each
     uint32_t installed_masks[MU_SIM_PARTIAL_AGENTS];
     bool is_undiscovered; /* Every version forbids probes outside 'home_mask'. */
     bool changes_agent;
+    bool has_former_agent;
     bool is_untracked; /* The instance of a former agent can be lost. */
     bool may_migrate;
     bool lacks_program; /* The agent is there, and exits with "not installed". */
@@ -60,6 +61,9 @@ struct mu_sim_partials {
 /* Draws the resources into the current wishes; changes some of them. */
 void mu_sim_partial_init(struct mu_sim *sim);
 void mu_sim_partial_change(struct mu_sim *sim);
+
+/* A node has got an earlier release, which might not know the agents that were replaced before. */
+void mu_sim_partial_note_downgrade(struct mu_sim *sim);
 
 /* Append the current wishes to a configuration. */
 void mu_sim_partial_write_resources(const struct mu_sim *sim, struct mu_text_buffer *text);

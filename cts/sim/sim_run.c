@@ -189,6 +189,7 @@ static void
 on_downgrade(struct mu_sim *sim, const struct mu_sim_event *event)
 {
     sim->nodes[event->node].feature_level = earlier_level(sim);
+    mu_sim_partial_note_downgrade(sim);
     mu_sim_story_tell(sim, event->node, "is downgraded");
     mu_sim_node_kill(sim, event->node);
 }
