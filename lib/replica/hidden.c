@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "model/lookup.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
@@ -179,6 +180,14 @@ mu_hidden_is_unverified(const struct mu_state *state, const struct mu_state_hist
     return last->slot == MU_SLOT_LAST && !*last->params_digest && last->rc == last->expected_rc &&
            strcmp(last->op.name, "monitor") == 0 && !mu_evidence_is_presumed(state, last) &&
            mu_hidden_is_instance(state, last);
+}
+
+bool
+mu_hidden_awaits_probe(const struct mu_state *state, const struct mu_state_node *node)
+{
+    const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
+
+    return MU_ANY(row, history->rows, history->count, mu_hidden_is_unverified(state, row));
 }
 
 void

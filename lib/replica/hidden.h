@@ -42,6 +42,10 @@ const struct mu_state_history *mu_hidden_record_unverified(struct mu_state *stat
  * see hidden_saved.h. */
 bool mu_hidden_is_unverified(const struct mu_state *state, const struct mu_state_history *last);
 
+/* Returns whether 'node' has such an instance. No ordering may then delay its connection, because
+ * the instance can be the connection's own prerequisite. */
+bool mu_hidden_awaits_probe(const struct mu_state *state, const struct mu_state_node *node);
+
 /* Call it with a new plan. Launches the probes of such instances, and then drops the plan. */
 void mu_hidden_probe_unverified(struct mu_apply *apply);
 
