@@ -62,7 +62,7 @@ REGRESSIONS = (
     197679,  # A migration continues without a probe of its target.
     400029, 400200,  # The members of a group are not colocated.
     18009042,  # A failed demote blocks on an unclean node.
-    18007996, 20002919,  # A group has an unmanaged promoted member.
+    18007996, 20002919, 901035308,  # A group has an unmanaged promoted member.
     10007716,  # The order of the sum matters.
     901000467,  # A start without a result follows a failure with on-fail=demote.
     901014253,  # A colocation takes the node from the first member of a promotable group.

@@ -173,6 +173,19 @@ is_overruled(const struct mu_why *why, const struct mu_plan_reason *reason)
     return false;
 }
 
+/* Returns whether a location with 'score' has no effect on the role, because the instance or another
+ * member of its group is unmanaged. The members of a group share its promotion score. */
+static bool
+is_role_kept(const struct mu_why *why, uint32_t instance, int32_t score)
+{
+    const struct mu_plan_instance *about = &why->plan->instances[instance];
+    const bool is_settled =
+        why->plan->instances[whole_of(why, instance)].promotion >= MU_SCORE_INFINITY;
+
+    return about->is_managed ? is_settled && score <= -MU_SCORE_INFINITY
+                             : about->role_before == MU_ROLE_PROMOTED || (is_settled && score < 0);
+}
+
 /* 'from' is 'instance' or one of those it is part of. */
 static bool
 is_about(const struct mu_why *why, const struct mu_plan_reason *reason,
@@ -188,11 +201,8 @@ is_about(const struct mu_why *why, const struct mu_plan_reason *reason,
     if (is_wish(why, reason, from) && !heeds_wishes(why, instance, node)) {
         return false;
     }
-    /* No location demotes an unmanaged instance. The members of a group share its score. */
-    if (is_location && reason->is_promotion && !why->plan->instances[instance].is_managed &&
-        (why->plan->instances[instance].role_before == MU_ROLE_PROMOTED ||
-         (mu_why_score(reason, node) < 0 &&
-          why->plan->instances[whole_of(why, instance)].promotion >= MU_SCORE_INFINITY))) {
+    if (is_location && reason->is_promotion &&
+        is_role_kept(why, instance, mu_why_score(reason, node))) {
         return false;
     }
     /* A group in a clone is promoted as a whole. */
