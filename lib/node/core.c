@@ -232,11 +232,25 @@ event_dispatch(struct mu_core *core, const struct mu_event *event)
     }
 }
 
+static void
+leave_if_due(struct mu_core *core)
+{
+    if (!mu_handover_is_leave_due(core)) {
+        return;
+    }
+    mu_jobs_stop_for_shutdown(core);
+    core->phase = MU_CORE_ENDED;
+    mu_arming_send_final_order(core);
+    mu_lease_report_publish_disarm(core);
+    mu_core_add(core, MU_EFFECT_EXIT)->exit_code = 0;
+}
+
 /* What follows from where we are now, whatever has happened. */
 static void
 consider(struct mu_core *core)
 {
     mu_handover_consider(core);
+    leave_if_due(core);
     mu_view_consider(core);
     mu_fenced_consider(core);
     mu_client_expire(core);
@@ -601,11 +615,8 @@ outcome_settle(struct mu_core *core, const struct mu_outcome *outcome)
         break;
     case MU_OUTCOME_MAY_LEAVE:
         if (outcome->node_id == core->node_id) {
-            mu_jobs_stop_for_shutdown(core);
-            core->phase = MU_CORE_ENDED;
-            mu_arming_send_final_order(core);
-            mu_lease_report_publish_disarm(core);
-            mu_core_add(core, MU_EFFECT_EXIT)->exit_code = 0;
+            mu_handover_allow_leave(core);
+            leave_if_due(core);
         }
         break;
     case MU_OUTCOME_NODE_QUERY:

@@ -14,10 +14,18 @@
 #include "node/core.h"
 #include "replica/body.h"
 
+enum mu_handover_phase {
+    MU_HANDOVER_IDLE,
+    MU_HANDOVER_WAITING, /* For the promise. */
+    MU_HANDOVER_SENT,    /* The message has not been delivered yet. */
+};
+
 struct mu_core_handover {
+    enum mu_handover_phase phase;
     struct mu_arena arena;   /* Holds 'snapshot'. */
     struct mu_span snapshot; /* The message that waits for the promise; or empty. */
     struct mu_instant deadline;
+    bool may_leave; /* The cluster has allowed this node to shut down. */
 };
 
 /* Call it right after 'view' was applied, because the joiners buffer what follows it. */
@@ -25,6 +33,13 @@ void mu_handover_begin(struct mu_core *core, const struct mu_body_view *view);
 
 /* Sends or drops the message that waits. Called after every event. */
 void mu_handover_consider(struct mu_core *core);
+
+/* Call it when a SNAPSHOT of any node is delivered. */
+void mu_handover_on_delivery(struct mu_core *core, uint32_t sender_id);
+
+/* A source that shuts down delivers the state first, because it might have the only copy. */
+void mu_handover_allow_leave(struct mu_core *core);
+bool mu_handover_is_leave_due(const struct mu_core *core);
 
 struct mu_instant mu_handover_deadline(const struct mu_core *core);
 

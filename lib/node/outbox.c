@@ -236,6 +236,7 @@ message_dispatch(struct mu_core *core, uint32_t pid, uint64_t sequence,
         mu_view_announced(core, sequence, body);
         return;
     case MU_MSG_SNAPSHOT:
+        mu_handover_on_delivery(core, node_id);
         mu_view_snapshot(core, node_id, body);
         return;
     case MU_MSG_LOADS:
