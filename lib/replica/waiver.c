@@ -4,6 +4,7 @@
 #include "base/array.h"
 #include "base/text.h"
 #include "model/discovery.h"
+#include "model/lookup.h"
 #include "model/params.h"
 #include "model/prerequisite.h"
 #include "replica/evidence.h"
@@ -83,6 +84,26 @@ mu_waiver_list(struct mu_apply *apply)
     return waivers;
 }
 
+static bool
+is_reported_running(const struct mu_state *state, const struct mu_state_history *last)
+{
+    return last && mu_evidence_get_activity(state, last) == MU_HOLD_YES &&
+           !mu_evidence_is_failure(last) && !mu_evidence_is_presumed(state, last) &&
+           !mu_hidden_is_unverified(state, last) && !*last->migrate_target;
+}
+
+/* The cluster has not started a resource twice, unless that is a clone or is migrating. */
+static bool
+runs_elsewhere(const struct mu_state *state, const struct mu_state_node *node, uint32_t primitive)
+{
+    const char *id = state->config->resources[primitive].id;
+
+    return mu_lookup_clone(state->config, primitive) == MU_CONFIG_NONE &&
+           MU_ANY(other, state->nodes, state->nodes_count,
+                  other != node && other->state == MU_NODE_STATE_ACTIVE &&
+                      is_reported_running(state, mu_evidence_find_last_op(state, other->id, id)));
+}
+
 /* A lost node might have run more than the members have seen, whatever its record says. */
 static bool
 may_run_unrecorded(const struct mu_state *state, const struct mu_state_node *node,
@@ -95,8 +116,9 @@ may_run_unrecorded(const struct mu_state *state, const struct mu_state_node *nod
     return !(last && mu_evidence_get_activity(state, last) == MU_HOLD_YES) &&
            !mu_hidden_has_former_name(state, id) &&
            mu_safety_may_probe(state, state->config, primitive, node) &&
-           (hold == MU_HOLD_YES || node->is_unheard ||
-            (hold == MU_HOLD_UNKNOWN && node->remote.is_unprobed));
+           (hold == MU_HOLD_YES ||
+            ((node->is_unheard || (hold == MU_HOLD_UNKNOWN && node->remote.is_unprobed)) &&
+             !runs_elsewhere(state, node, primitive)));
 }
 
 void
