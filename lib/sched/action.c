@@ -6,7 +6,6 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "sched/bundle.h"
-#include "sched/fence.h"
 #include "sched/node_state.h"
 
 static bool
@@ -602,5 +601,5 @@ mu_action_is_in_plan(const struct mu_sched *sched,
     }
     node = &sched->nodes[action->node];
     return mu_state_is_well(node) || (node->is_guest && !node->needs_reset) ||
-           (action->key == mu_key(MU_VERB_MONITOR) && mu_fence_lets_leave(sched, node));
+           (action->key == mu_key(MU_VERB_MONITOR) && mu_node_state_leaves_unfenced(sched, node));
 }

@@ -17,28 +17,6 @@
 #include "sched/remote.h"
 #include "sched/ties.h"
 
-/* While everything is unmanaged nobody is shot. */
-static bool
-has_managed(const struct mu_sched *sched)
-{
-    for (size_t i = 0; i < sched->resources.count; i++) {
-        const struct mu_sched_resource *resource = sched->resources.items[i];
-
-        if (resource->kind == MU_RESOURCE_PRIMITIVE && resource->is_managed &&
-            !resource->is_blocked && !resource->is_restored) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool
-mu_fence_lets_leave(const struct mu_sched *sched, const struct mu_sched_node *node)
-{
-    return node->is_online && node->is_shutting_down && !node->is_remote &&
-           !(sched->flags & MU_SCHED_BARE) && !has_managed(sched);
-}
-
 /* Sets 'fence->in_flight' if that node is being fenced already. */
 static void
 flight_mark_fence(struct mu_sched *sched, struct mu_sched_action *fence)
@@ -488,7 +466,7 @@ mu_fence_run(struct mu_sched *sched)
 {
     struct mu_sched_action *coordinator_down = NULL;
     MU_VEC(struct mu_sched_action *) shutdowns = {0};
-    bool may_fence = has_managed(sched);
+    bool may_fence = mu_node_state_may_fence_any(sched);
 
     for (uint32_t i = 0; i < sched->nodes_count; i++) {
         struct mu_sched_node *node = &sched->nodes[i];

@@ -13,10 +13,6 @@
 
 #include "sched/state.h"
 
-/* Returns whether the unclean 'node' shuts down instead of being fenced, because no resource is
- * managed. It cannot leave without its probes, which the bare plan omits. */
-bool mu_fence_lets_leave(const struct mu_sched *sched, const struct mu_sched_node *node);
-
 /* Makes fencing and shutdown actions with their orderings. */
 void mu_fence_run(struct mu_sched *sched);
 

@@ -495,3 +495,24 @@ mu_node_state_lookup(const void *context, const char *name)
 
     return mu_node_state_attribute(about->sched, about->node, name);
 }
+
+bool
+mu_node_state_may_fence_any(const struct mu_sched *sched)
+{
+    for (size_t i = 0; i < sched->resources.count; i++) {
+        const struct mu_sched_resource *resource = sched->resources.items[i];
+
+        if (resource->kind == MU_RESOURCE_PRIMITIVE && resource->is_managed &&
+            !resource->is_blocked && !resource->is_restored) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool
+mu_node_state_leaves_unfenced(const struct mu_sched *sched, const struct mu_sched_node *node)
+{
+    return node->is_online && node->is_shutting_down && !node->is_remote &&
+           !(sched->flags & MU_SCHED_BARE) && !mu_node_state_may_fence_any(sched);
+}

@@ -71,4 +71,11 @@ const char *mu_node_state_value(const struct mu_snapshot *snapshot,
                                 uint32_t node, const char *name,
                                 struct mu_instant *next);
 
+/* Returns whether any resource is managed. Otherwise no node is fenced. */
+bool mu_node_state_may_fence_any(const struct mu_sched *sched);
+
+/* Returns whether the unclean 'node' shuts down instead of being fenced, because no resource is
+ * managed. It cannot leave without its probes, which the bare plan omits. */
+bool mu_node_state_leaves_unfenced(const struct mu_sched *sched, const struct mu_sched_node *node);
+
 #endif /* MU_SCHED_NODE_STATE_H */

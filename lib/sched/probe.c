@@ -245,7 +245,8 @@ probed_nodes_mark(struct mu_sched *sched)
         if (!node->is_online && mu_remote_order_is_unrecoverable(sched, node)) {
             mu_node_state_set_unreachable(sched, i);
         }
-        is_probed[i] = node->is_online && (!node->is_unclean || mu_fence_lets_leave(sched, node)) &&
+        is_probed[i] = node->is_online &&
+                       (!node->is_unclean || mu_node_state_leaves_unfenced(sched, node)) &&
                        node->discovers && !node->is_held &&
                        !is_not_waited_for(sched, node) && !is_former_replica(sched, node) &&
                        sched->options->enable_startup_probes;
