@@ -83,6 +83,18 @@ new_agents_check(struct mu_review *review)
     }
 }
 
+/* The members of a group are indexed in their order. */
+static bool
+follows_connection(const struct mu_config *config, uint32_t resource)
+{
+    const uint32_t group = config->resources[resource].parent;
+
+    return group != MU_CONFIG_NONE &&
+           MU_ANY(node, config->nodes, config->nodes_count,
+                  node->connection < resource &&
+                      config->resources[node->connection].parent == group);
+}
+
 /* Returns a remote node whose probe the prerequisite 'resource' waits for, or null. */
 static const char *
 unbanned_node_find(const struct mu_config *config, const bool *is_prerequisite, uint32_t resource)
@@ -94,7 +106,7 @@ unbanned_node_find(const struct mu_config *config, const bool *is_prerequisite, 
     const struct mu_config_node *node =
         one && one->kind == MU_RESOURCE_PRIMITIVE && !one->is_implied &&
                 one->agent_class != MU_AGENT_FENCE && one->remote_node == MU_CONFIG_NONE &&
-                one->guest_node == MU_CONFIG_NONE
+                one->guest_node == MU_CONFIG_NONE && !follows_connection(config, resource)
             ? MU_FIND(other, config->nodes, config->nodes_count,
                       other->remote_kind == MU_REMOTE_KIND_REMOTE &&
                           !mu_discovery_is_banned(config, resource, other->name))
