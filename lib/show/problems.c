@@ -872,7 +872,7 @@ add_unplaced(struct report *report)
                     : one->is_blocked       ? "blocked:"
                     : one->is_unseen        ? "unknown:"
                     : one->nodes_count == 0 ? "stopped:"
-                    : one->after && one->after->role != one->role
+                    : one->after && one->after->role != one->role && !one->is_duplicated
                         ? "role change pending:"
                         : "not in its target state:",
                     one->reason ? one->reason

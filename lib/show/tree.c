@@ -118,7 +118,7 @@ instance_state_reason(const struct build *build, const struct mu_tree_item *item
     if (item->is_unseen) {
         return "it might be running on a remote node that has not been connected yet";
     }
-    if (after->reason) {
+    if (after->reason && (!item->is_duplicated || item->is_blocked)) {
         return after->reason;
     }
     if (item->is_duplicated || (is_active_twice(build, item) && !item->pending)) {
