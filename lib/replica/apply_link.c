@@ -796,12 +796,22 @@ has_become_overdue(const struct mu_state *state, const struct mu_state_node *nod
            !mu_runner_may_plan(state, node->name, MU_TASK_START);
 }
 
+/* Such members try no connection, so the wait shows nothing about a remote node. */
+static bool
+are_all_members_condemned(const struct mu_state *state)
+{
+    return state->fences_count > 0 && mu_state_level(state) >= MU_FEATURE_CONDEMNED_MEMBERS &&
+           MU_ALL(member, state->members, state->members_count,
+                  mu_state_find_fence(state, member->node_id));
+}
+
 void
 mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms)
 {
     struct mu_state *state = apply->state;
     int64_t skipped_ms = elapsed_ms > STEP_MS_MAX ? elapsed_ms - STEP_MS_MAX : 0;
     bool is_decisive = mu_remotes_has_sole_quorum(state);
+    const bool is_paused = are_all_members_condemned(state);
     bool is_retry_due = false;
 
     member_timeouts_check(apply, skipped_ms);
@@ -817,7 +827,8 @@ mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms)
             node->remote.failed_ms = state->time_ms;
             is_retry_due = true;
         } else if (is_connection_awaited(node)) {
-            const bool may_give_up = is_decisive || mu_remotes_may_give_up(state, node);
+            const bool may_give_up =
+                !is_paused && (is_decisive || mu_remotes_may_give_up(state, node));
 
             node->remote.failed_ms += may_give_up ? skipped_ms : elapsed_ms;
             if (mu_remotes_was_down(node) &&

@@ -173,6 +173,8 @@ enum {
     MU_FEATURE_EARLY_CONNECTION = 10,
     /* The target of a live migration is probed again if its arrival never ran and has no record. */
     MU_FEATURE_LOST_ARRIVAL = 10,
+    /* A remote node is not given up while every member waits for its own fencing. */
+    MU_FEATURE_CONDEMNED_MEMBERS = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
