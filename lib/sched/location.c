@@ -459,7 +459,9 @@ find(struct mu_sched *sched, struct mu_sched_resource *resource)
         return;
     }
     node = &sched->nodes[resource->running_on.items[0]];
-    if (!node->is_shutting_down || node->is_unclean) {
+    /* A remote node whose connection was deleted never returns. */
+    if (!node->is_shutting_down || node->is_unclean ||
+        (node->is_live && node->connection && node->connection->is_removed)) {
         return;
     }
     resource->lock_node = node->index;
