@@ -9,6 +9,12 @@ static const int64_t PROMISE_MS = 3000;
 /* An exit discards the messages that Corosync has not taken yet. */
 static const int64_t DELIVERY_MS = 3000;
 
+static bool
+has_id(const uint32_t *ids, uint32_t count, uint32_t wanted)
+{
+    return MU_ANY(id, ids, count, *id == wanted);
+}
+
 /* Returns whether a promise with these members allows a cold start without a joiner of 'view'. */
 static bool
 is_exclusive(const struct mu_core *core, const struct mu_body_view *view, const uint32_t *ids,
@@ -16,7 +22,7 @@ is_exclusive(const struct mu_core *core, const struct mu_body_view *view, const 
 {
     return 2 * count == core->nodelist_count &&
            MU_ANY(member, view->members, view->members_count,
-                  member->is_joiner && !MU_ANY(id, ids, count, *id == member->node_id));
+                  member->is_joiner && !has_id(ids, count, member->node_id));
 }
 
 /* Without quorum, no promise is made. One that is being written can become the last one. */

@@ -121,6 +121,16 @@ may_run_unrecorded(const struct mu_state *state, const struct mu_state_node *nod
              !runs_elsewhere(state, node, primitive)));
 }
 
+static bool
+is_new(struct mu_apply *apply, const struct mu_waivers *before, const struct mu_state_node *node,
+       uint32_t primitive)
+{
+    const char *entry = entry_make(apply, node, primitive);
+
+    return entry &&
+           !MU_ANY(old, before->waived.items, before->waived.count, mu_text_equal(*old, entry));
+}
+
 void
 mu_waiver_doubt_new(struct mu_apply *apply, const struct mu_waivers *before,
                     const struct mu_removed *primitives)
@@ -136,12 +146,8 @@ mu_waiver_doubt_new(struct mu_apply *apply, const struct mu_waivers *before,
         for (size_t i = 0;
              at != MU_CONFIG_NONE && is_prerequisite[at] && i < before->node_ids.count; i++) {
             const struct mu_state_node *node = mu_state_find_node(state, before->node_ids.items[i]);
-            const char *entry =
-                node && is_uncertain(state, node) ? entry_make(apply, node, at) : NULL;
 
-            if (entry &&
-                !MU_ANY(old, before->waived.items, before->waived.count,
-                        mu_text_equal(*old, entry)) &&
+            if (node && is_uncertain(state, node) && is_new(apply, before, node, at) &&
                 may_run_unrecorded(state, node, at)) {
                 (void)mu_hidden_record_unverified(
                     state, node->id, former->resource, mu_removed_get_agent(former),

@@ -98,16 +98,19 @@ is_dependency(const struct mu_ordering *ordering)
 
 /* A move for balance alone would disconnect the node, whose absence then undoes the move. */
 static void
-prerequisite_keep(struct mu_sched *sched, struct mu_sched_resource *resource)
+prerequisite_keep(struct mu_sched *sched, struct mu_sched_resource *top)
 {
-    for (uint32_t i = 0; i < resource->children_count; i++) {
-        prerequisite_keep(sched, resource->children[i]);
-    }
-    if (resource->children_count == 0 && resource->is_managed && resource->stickiness == 0 &&
-        resource->running_on.count == 1 &&
-        resource->scores[resource->running_on.items[0]] != MU_SCORE_ABSENT) {
-        mu_score_give(sched, resource, resource->running_on.items[0], 1,
-                      &(struct mu_plan_reason){.kind = MU_REASON_STICKINESS});
+    struct mu_sched_resource **members = top->kind == MU_RESOURCE_GROUP ? top->children : &top;
+    const uint32_t count = top->kind == MU_RESOURCE_GROUP ? top->children_count : 1;
+
+    for (uint32_t i = 0; i < count; i++) {
+        struct mu_sched_resource *one = members[i];
+
+        if (one->is_managed && one->stickiness == 0 && one->running_on.count == 1 &&
+            one->scores[one->running_on.items[0]] != MU_SCORE_ABSENT) {
+            mu_score_give(sched, one, one->running_on.items[0], 1,
+                          &(struct mu_plan_reason){.kind = MU_REASON_STICKINESS});
+        }
     }
 }
 
@@ -126,16 +129,18 @@ prerequisites_ban(struct mu_sched *sched, const struct mu_sched_node *node,
             const struct mu_ordering *ordering = &sched->orderings.items[i];
             struct mu_sched_resource *first =
                 is_dependency(ordering) ? mu_state_top(ordering->first_resource) : NULL;
+            bool is_banned;
 
             if (!first || needed_by[first->index] == node ||
                 needed_by[mu_state_top(ordering->then_resource)->index] != node) {
                 continue;
             }
             /* Moving it away would restart the node. A clone has other instances to go first. */
-            if (!mu_state_has_instances(first) && !mu_state_runs_on(first, node->index)) {
-                if (!needed_by[first->index] && !first->is_connection) {
-                    prerequisite_keep(sched, first);
-                }
+            is_banned = !mu_state_has_instances(first) && !mu_state_runs_on(first, node->index);
+            if (is_banned && !needed_by[first->index] && !first->is_connection) {
+                prerequisite_keep(sched, first);
+            }
+            if (is_banned) {
                 mu_score_give(sched, first, node->index, -MU_SCORE_INFINITY,
                               &(struct mu_plan_reason){.kind = MU_REASON_PREREQUISITE,
                                                        .source = ordering->id});
