@@ -7,6 +7,7 @@
 #include "sched/active.h"
 #include "sched/explain.h"
 #include "sched/history.h"
+#include "sched/node_state.h"
 #include "sched/order.h"
 #include "sched/recurring.h"
 #include "sched/setup.h"
@@ -304,6 +305,14 @@ flight_act(struct mu_sched *sched, const struct mu_status_flight *flight, enum p
     }
 }
 
+/* Such a probe is planned again, because the node counts as lost until the placement is known. */
+static bool
+is_probe_before_leave(const struct mu_sched *sched, const struct mu_status_flight *flight)
+{
+    return flight->op.interval_ms == 0 && mu_action_verb_of(flight->op.name) == MU_VERB_MONITOR &&
+           mu_node_state_leaves_unfenced(sched, &sched->nodes[flight->node]);
+}
+
 void
 mu_flight_act(struct mu_sched *sched)
 {
@@ -311,7 +320,7 @@ mu_flight_act(struct mu_sched *sched)
         const struct mu_status_flight *flight = &sched->status->flights[i];
 
         if (flight->node < sched->nodes_count && !is_fencing(flight) &&
-            !is_lost(sched, flight)) {
+            (!is_lost(sched, flight) || is_probe_before_leave(sched, flight))) {
             flight_act(sched, flight, PHASE_BEFORE_PROPAGATION);
         }
     }
