@@ -63,6 +63,7 @@ REGRESSIONS = (
     400029, 400200,  # The members of a group are not colocated.
     18009042,  # A failed demote blocks on an unclean node.
     18007996, 20002919, 901035308,  # A group has an unmanaged promoted member.
+    902028226,  # A colocation changes a finite score by more than INFINITY.
     10007716,  # The order of the sum matters.
     901000467,  # A start without a result follows a failure with on-fail=demote.
     901014253,  # A colocation takes the node from the first member of a promotable group.
@@ -72,7 +73,9 @@ REGRESSIONS = (
 
 
 def add(left, right):
-    """The documented sum of two scores."""
+    """The documented sum of two scores. A reason beyond INFINITY is the difference of two finite scores."""
+    if abs(right) > INFINITY and abs(left) < INFINITY:
+        return max(-INFINITY, min(INFINITY, left + right))
     if min(left, right) <= -INFINITY:
         return -INFINITY
     if max(left, right) >= INFINITY:
