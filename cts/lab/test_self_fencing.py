@@ -113,11 +113,11 @@ class TwoRooms(SelfFencing):
         self.addCleanup(self.good, "configure", "delete", "confined")
         self.wait_status("node1", "tolerates 1 node failure")
         for node, site in zip(self.lab.nodes, ("east", "west") * 2):
-            self.assertRegex(self.tool("check").stdout, r"(?s)failover: unknown.*rooms +unknown")
+            self.assertRegex(self.tool("check").stdout, r"(?s)readiness: unknown.*rooms +unknown")
             self.good("node", "attribute", node, "set", "site-name", site)
             self.addCleanup(self.good, "node", "attribute", node, "delete", "site-name")
         self.assertRegex(self.tool("check").stdout,
-                         r'(?s)failover: at risk.*rooms +failed +cannot tolerate .* site "east"')
+                         r'(?s)readiness: at risk.*rooms +failed +cannot tolerate .* site "east"')
         self.assertIn("a is not recovered if node1 and node3 fail",
                       " ".join(self.tool("check").stdout.split()))
         permit("node2")
