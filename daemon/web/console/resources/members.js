@@ -51,8 +51,9 @@ export class Members {
     const offered = this.candidates.filter(id => !this.ids.includes(id));
     const typed = this.form.values[this.key] ?? "";
     const add = () => {
-      if (!offered.includes(typed)) return this.form.reject("choose a resource that is in no group or clone", this.key);
-      this.ids.push(typed);
+      const id = this.form.values[this.key]; /* The last keystroke might not have been drawn yet. */
+      if (!offered.includes(id)) return this.form.reject("choose a resource that is in no group or clone", this.key);
+      this.ids.push(id);
       this.form.values[this.key] = "";
       this.form.errors.delete(this.key);
     };
