@@ -20,7 +20,7 @@ mu_why_score(const struct mu_plan_reason *reason, uint32_t node)
 /* What others think of promoting an instance of the clone 'from' is heard only
  * for those that may be promoted at all. */
 static bool
-is_wish(const struct mu_why *why, const struct mu_plan_reason *reason, uint32_t from)
+is_preference(const struct mu_why *why, const struct mu_plan_reason *reason, uint32_t from)
 {
     return reason->is_promotion && why->plan->instances[from].parent == MU_PLAN_NONE &&
            (reason->kind == MU_REASON_CLONE || reason->kind == MU_REASON_DEPENDENT ||
@@ -30,7 +30,7 @@ is_wish(const struct mu_why *why, const struct mu_plan_reason *reason, uint32_t 
 /* A member without a node is promoted with its group. An instance can also lose its node after the
  * promotion scores were computed; those on the node 'asked' count then, or else its own. */
 static bool
-heeds_wishes(const struct mu_why *why, uint32_t instance, uint32_t asked)
+obeys_preferences(const struct mu_why *why, uint32_t instance, uint32_t asked)
 {
     const struct mu_plan_instance *about = &why->plan->instances[instance];
     uint32_t placed = about->node == MU_PLAN_NONE && about->parent != MU_PLAN_NONE
@@ -50,7 +50,7 @@ heeds_wishes(const struct mu_why *why, uint32_t instance, uint32_t asked)
             const struct mu_plan_reason *reason = &why->plan->reasons[i];
 
             if (!reason->is_promotion || reason->kind == MU_REASON_NONE ||
-                is_wish(why, reason, from)) {
+                is_preference(why, reason, from)) {
                 continue;
             }
             if (reason->kind == MU_REASON_UNMANAGED &&
@@ -58,7 +58,7 @@ heeds_wishes(const struct mu_why *why, uint32_t instance, uint32_t asked)
                 return false; /* It stays what it is, unless it is a group with mixed roles. */
             }
             if (reason->kind == MU_REASON_UNMANAGED && reason->score > 0) {
-                return true; /* No location counts, so the wishes have changed its score. */
+                return true; /* No location counts, so the preferences have changed its score. */
             }
             sum = mu_score_add(sum, mu_why_score(reason, node));
         }
@@ -122,7 +122,7 @@ is_about(const struct mu_why *why, const struct mu_plan_reason *reason, uint32_t
     if (reason->kind == MU_REASON_NONE) {
         return false;
     }
-    if (is_wish(why, reason, from) && !heeds_wishes(why, instance, node)) {
+    if (is_preference(why, reason, from) && !obeys_preferences(why, instance, node)) {
         return false;
     }
     if (is_location && reason->is_promotion &&
@@ -133,7 +133,8 @@ is_about(const struct mu_why *why, const struct mu_plan_reason *reason, uint32_t
     if (reason->kind == MU_REASON_PROMOTION && !reason->is_promotion && instance != from) {
         return false;
     }
-    /* The first member of a group gets the wishes, the others follow it if they are colocated. */
+    /* The first member of a group gets the preferences, the others follow it if they are colocated.
+     */
     for (uint32_t i = instance;
          is_location && !reason->is_promotion && !reason->numbers[1] && i != from;
          i = why->plan->instances[i].parent) {
@@ -173,8 +174,8 @@ is_same_failure(const struct mu_status_op *a, const struct mu_status_op *b)
 /* Failures are noted for every instance of a clone that had them, and are the
  * same ones. */
 static bool
-is_told(const struct mu_why *why, const struct mu_why_reasons *reasons,
-        const struct mu_plan_reason *reason)
+is_listed(const struct mu_why *why, const struct mu_why_reasons *reasons,
+          const struct mu_plan_reason *reason)
 {
     const struct mu_plan_instance *all = why->plan->instances;
 
@@ -217,7 +218,7 @@ list_add(const struct mu_why *why, uint32_t instance, uint32_t from, uint32_t no
         if (is_about(why, reason, instance, from, node)) {
             if (!reasons->items) {
                 reasons->count++;
-            } else if (!is_told(why, reasons, reason) && !is_lifted_ban(reasons, reason, node)) {
+            } else if (!is_listed(why, reasons, reason) && !is_lifted_ban(reasons, reason, node)) {
                 reasons->items[reasons->count++] = reason;
             }
         }
