@@ -19,7 +19,7 @@ import scenarios
 import table
 from lab import SKIPPED, run_tests
 
-ROUNDS = 4
+ROUNDS = 8
 TREE = os.environ.get("MUSTER_TREE")
 REFERENCE, BUDGETS = table.read()
 
