@@ -17,6 +17,15 @@ STATES = "/run/resource-agents/Dummy-*.state"
 # As crmsh and Proxmox write it, and behind a link.
 FOREIGN = f"""sed -i -e '/provider:/a expected_votes: 4' -e '/^totem/a config_version: 7' {CONF}
 mv {CONF} /etc/corosync/real.conf && ln -s real.conf {CONF}"""
+# Corosync accepts the request to shut down, and needs some time for that.
+SLOW_HALT = """tool=$(command -v corosync-cfgtool); mv "$tool" "$tool.real"
+cat >"$tool" <<'END'
+#!/bin/sh
+[ "$1" = -H ] || exec "$0.real" "$@"
+(sleep 3; "$0.real" "$@") >/dev/null 2>&1 &
+END
+chmod +x "$tool"
+"""
 
 
 class Lifecycle(LabTest):
@@ -154,6 +163,7 @@ class Lifecycle(LabTest):
     def check_destroy(self):
         self.refused("muster cluster remove node1", "cluster", "destroy", "--yes")
         self.refused("confirmation required", "cluster", "destroy", "--all")
+        self.lab.shell("node1", SLOW_HALT)
         self.good("cluster", "destroy", "--all", "--yes")
         for node in "node1", "node2":
             self.wait_retired(node)

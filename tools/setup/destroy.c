@@ -127,15 +127,15 @@ corosync_stop(struct mu_tool *tool, const struct mu_ringconf *conf)
         (void)mu_setup_machine_run_program(
             (const char *[]){"systemctl", "disable", "--now", services[i], NULL}, true);
     }
-    /* It may have been started without systemd. */
-    if (mu_setup_peers_list_running(tool, conf, true) &&
-        mu_setup_machine_run_program((const char *[]){"corosync-cfgtool", "-H", "--force", NULL},
-                                     true) &&
-        mu_setup_peers_list_running(tool, conf, true)) {
-        return mu_tool_fail(tool, "cannot stop Corosync; stop it, and run the "
-                                  "command again");
+    if (!mu_setup_peers_list_running(tool, conf, true)) {
+        return MU_TOOL_OK;
     }
-    return MU_TOOL_OK;
+    /* It was started without systemd. Corosync accepts the request before it shuts down. */
+    (void)mu_setup_machine_run_program((const char *[]){"corosync-cfgtool", "-H", "--force", NULL},
+                                       true);
+    return mu_setup_peers_wait_corosync_exited(tool)
+               ? MU_TOOL_OK
+               : mu_tool_fail(tool, "cannot stop Corosync; stop it, and run the command again");
 }
 
 /* Moves a file into 'directory'. Of a symbolic link only the link goes. If

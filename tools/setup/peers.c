@@ -14,6 +14,7 @@
 
 enum {
     STOP_MS = 30 * 60 * 1000,
+    COROSYNC_EXIT_MS = 90 * 1000, /* As long as systemd waits for a service. */
     SSH_MS = STOP_MS,
     SSH_FAILED = 255, /* The exit status of ssh itself. */
     OUTPUT_SIZE_MAX = 16384,
@@ -96,6 +97,20 @@ mu_setup_peers_wait_stopped(struct mu_tool *tool, const struct mu_ringconf *conf
         (void)usleep(PAUSE_US);
     }
     return running != NULL;
+}
+
+bool
+mu_setup_peers_wait_corosync_exited(struct mu_tool *tool)
+{
+    int64_t end_ms = mu_tool_now_ms() + COROSYNC_EXIT_MS;
+
+    while (mu_setup_peers_list_running(tool, &(struct mu_ringconf){0}, true)) {
+        if (mu_setup_machine_is_interrupted() || mu_tool_now_ms() > end_ms) {
+            return false;
+        }
+        (void)usleep(PAUSE_US);
+    }
+    return true;
 }
 
 bool
