@@ -941,6 +941,42 @@ op_failed(struct mu_history *history)
     }
 }
 
+/* Returns whether the resource is probed on this node if its state is unknown there. */
+static bool
+can_be_probed(const struct mu_history *history)
+{
+    const struct mu_sched *sched = history->sched;
+    const struct mu_sched_resource *resource = history->resource;
+    const struct mu_sched_node *node = &sched->nodes[history->node];
+
+    return !resource->is_removed && !resource->container && sched->options->enable_startup_probes &&
+           node->discovers &&
+           !mu_discovery_forbids_probe(&(struct mu_params_context){.config = sched->config,
+                                                                   .resource = resource->config,
+                                                                   .node = node->status,
+                                                                   .now_ms = sched->now_ms});
+}
+
+/* Pacemaker forgets a failed action when it expires, and relies on a probe. Where no probe follows,
+ * the resource might still be active, so it is stopped. The failure has no other consequence. */
+static void
+expired_action_replay(struct mu_history *history)
+{
+    struct mu_sched *sched = history->sched;
+    struct mu_sched_resource *resource = history->resource;
+    const struct mu_status_op *op = history->op;
+
+    if ((sched->flags & MU_SCHED_BARE) || op->is_failure || resource->is_connection ||
+        history_result_is_masked(history) || can_be_probed(history)) {
+        return;
+    }
+    if (mu_failure_choose_recovery(sched, resource, history->node, op) == MU_ANSWER_IGNORE) {
+        op_done(history, op_is_probe(op) ? MU_RC_OK : op->expected_rc);
+    } else {
+        failure_note(history, MU_ANSWER_RESTART);
+    }
+}
+
 static void
 op_replay(struct mu_history *history)
 {
@@ -966,7 +1002,8 @@ op_replay(struct mu_history *history)
     is_expired =
         op->status != MU_OP_STATUS_NOT_INSTALLED && failure_is_expired(history);
     if (is_expired && op->key.interval_ms == 0 && op->rc != op->expected_rc) {
-        return; /* Long forgotten. */
+        expired_action_replay(history);
+        return;
     }
     history_result_correct(history, is_expired);
     if (is_expired && history->rc != op->expected_rc &&

@@ -1,0 +1,20 @@
+<configuration>
+  <crm_config>
+    <cluster_property_set id="options">
+      <nvpair id="opt-fencing" name="stonith-enabled" value="false"/>
+      <nvpair id="opt-maintenance" name="maintenance-mode" value="true"/>
+    </cluster_property_set>
+  </crm_config>
+  <nodes/>
+  <resources>
+    <primitive id="web" class="ocf" provider="sim" type="Work"/>
+    <primitive id="tape" class="ocf" provider="sim" type="Work"/>
+    <primitive id="media" class="ocf" provider="sim" type="Work"/>
+  </resources>
+  <constraints></constraints>
+  <rsc_defaults>
+    <meta_attributes id="defaults">
+      <nvpair id="defaults-timeout" name="failure-timeout" value="10s"/>
+    </meta_attributes>
+  </rsc_defaults>
+</configuration>
