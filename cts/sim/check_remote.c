@@ -37,7 +37,7 @@ mu_check_remote_frame(struct mu_sim *sim, uint32_t machine, struct mu_span bytes
     const struct mu_op *op = &frame.run.request.op;
     uint64_t key;
 
-    self->heard_version = sim->configs.versions_count - 1;
+    self->heard_version = sim->checks.acked.version > 0 ? sim->checks.acked.version - 1 : 0;
     mu_arena_reset(&sim->checks.scratch);
     if (!mu_link_frame_decode(&sim->checks.scratch, bytes, &frame)) {
         mu_sim_fail(sim, "%s gets a frame that cannot be decoded", self->name);

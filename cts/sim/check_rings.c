@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 
+#include "base/array.h"
 #include "cts/sim/sim.h"
 #include "replica/body.h"
 #include "replica/state.h"
@@ -103,7 +104,8 @@ has_received_more(const struct mu_sim *sim, uint32_t node, uint32_t other)
 }
 
 /* A cold start that lost quorum before it was confirmed might have loaded a mere proposal. The disk
- * of 'node' can hold the committed rival, and no HELLO shows whether the two are the same. */
+ * of 'node' can hold the committed rival, and no HELLO shows whether the two are the same. Any node
+ * that shares the state of 'other' can have been the source of that cold start. */
 static bool
 may_have_rival(const struct mu_sim *sim, uint32_t node, uint32_t other)
 {
@@ -112,7 +114,8 @@ may_have_rival(const struct mu_sim *sim, uint32_t node, uint32_t other)
 
     return state->is_unconfirmed && !state->is_quorate &&
            stored[node].index == mu_state_sequence(state) &&
-           stored[node].epoch > stored[other].epoch;
+           MU_ANY(member, state->members, state->members_count,
+                  stored[node].epoch > stored[member->node_id].epoch);
 }
 
 /* A joiner can receive the state of a dead daemon while its own HELLO is in transit. No peer can

@@ -298,7 +298,7 @@ mu_sim_node_freeze(struct mu_sim *sim, uint32_t node)
 
     if (self->core && !self->is_frozen) {
         mu_sim_story_tell(sim, node, "daemon freezes");
-        mu_sim_remote_member_frozen(sim, node);
+        mu_sim_remote_member_silent(sim, node);
         self->is_frozen = true;
         self->inbox = NULL;
         self->inbox_tail = &self->inbox;

@@ -105,7 +105,7 @@ daemon_end(struct mu_sim *sim, uint32_t machine)
 }
 
 void
-mu_sim_remote_member_frozen(struct mu_sim *sim, uint32_t member)
+mu_sim_remote_member_silent(struct mu_sim *sim, uint32_t member)
 {
     for (uint32_t i = MU_SIM_REMOTE_FIRST; i < sim->remotes.machines_count; i++) {
         struct mu_sim_machine *machine = &sim->remotes.machines[i];
@@ -122,6 +122,7 @@ mu_sim_remote_member_lost(struct mu_sim *sim, uint32_t member)
     if (!sim->remotes.machines) {
         return;
     }
+    mu_sim_remote_member_silent(sim, member);
     if (sim->nodes[member].is_powered) {
         mu_sim_link_hang_up(sim, member);
     } else {

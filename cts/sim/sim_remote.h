@@ -85,13 +85,13 @@ struct mu_sim_machine {
     int64_t stop_us;   /* For scripts: how long a stop takes; 0: as any operation. */
     bool is_stuck;     /* For scripts: every stop fails. */
     uint32_t cut_mask; /* The members that it cannot reach. */
-    /* After a cut, or a freeze of its peer: the seconds with frames that show a working link. */
+    /* After a cut, or a failure of its peer: the seconds with frames that show a working link. */
     uint32_t doubtful_s;
     int64_t heard_s;     /* The second of the last frame. */
     uint32_t peer;       /* The member that has sent the last frame. */
     int64_t troubled_us; /* Until when there was a reason to fence it; 0: never. */
 
-    uint32_t heard_version; /* The index of the newest configuration at its last frame. */
+    uint32_t heard_version; /* The index of the acknowledged configuration at its last frame. */
 
     struct mu_sim_work *works; /* Operations, oldest first. */
     struct mu_sim_copy *services;
@@ -162,8 +162,8 @@ void mu_sim_remote_trouble(struct mu_sim *sim, uint32_t machine, int64_t duratio
 void mu_sim_remote_cut(struct mu_sim *sim, uint32_t machine, uint32_t mask, int64_t duration_us);
 void mu_sim_remote_begin_fault(struct mu_sim *sim, const struct mu_sim_fault *fault);
 void mu_sim_remote_heal(struct mu_sim *sim);
-/* The daemon of a member freezes. */
-void mu_sim_remote_member_frozen(struct mu_sim *sim, uint32_t member);
+/* The daemon of a member freezes or ends. */
+void mu_sim_remote_member_silent(struct mu_sim *sim, uint32_t member);
 /* The daemon of a member has ended. */
 void mu_sim_remote_member_lost(struct mu_sim *sim, uint32_t member);
 void mu_sim_remote_done(struct mu_sim *sim);
