@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "replica/hidden_saved.h"
 
+#include <limits.h>
 #include <string.h>
 
 #include "base/array.h"
@@ -17,6 +18,11 @@
 enum { ENTRY_SIZE = 6 * sizeof(uint64_t) };
 
 enum { RANKS_COUNT = 4 };
+
+/* With these, a filter matches about one other name in a thousand. */
+enum { FILTER_NAME_SIZE = 8, FILTER_HASHES_COUNT = 2 };
+
+typedef MU_VEC(struct mu_hidden_saved_instance) instance_list;
 
 /* What is looked up once, to save a search of all constraints for each active instance. */
 struct candidates {
@@ -105,14 +111,130 @@ former_container_of(const struct mu_state_node *node)
                : NULL;
 }
 
+static instance_list
+instances_list(const struct mu_state *state, struct mu_arena *arena)
+{
+    const struct candidates candidates = candidates_find(state, arena);
+    struct mu_state_history_cursor cursor = {0};
+    const struct mu_state_history *row;
+    instance_list all = {0};
+
+    while ((row = mu_state_next_history(state, &cursor))) {
+        if (is_saved(state, row, candidates)) {
+            *mu_vec_add(arena, &all) = (struct mu_hidden_saved_instance){
+                .node_id = row->node_id,
+                .boot_id = mu_state_find_node(state, row->node_id)->boot_id,
+                .resource = row->op.resource,
+                .agent = row->agent,
+                .may_be_promoted = mu_evidence_may_be_promoted(state, row)};
+        }
+    }
+    return all;
+}
+
+/* Returns whether the name and the configuration suffice to restore 'instance' on 'node'. */
+static bool
+fits_filter(const struct mu_state *state, const struct mu_state_node *node,
+            const struct mu_hidden_saved_instance *instance, struct mu_arena *scratch)
+{
+    return instance->node_id == node->id && !instance->may_be_promoted &&
+           mu_config_find_primitive(state->config, instance->resource) != MU_CONFIG_NONE &&
+           !mu_evidence_is_other_agent(state->config, instance->resource, &instance->agent) &&
+           !is_unwanted(state, node->id, instance->resource, scratch);
+}
+
+/* Returns the position of one of the bits of 'resource' in a filter of 'size' bytes. */
+static size_t
+filter_locate(const char *resource, size_t size, unsigned hash)
+{
+    const struct mu_digest digest = mu_digest_of(resource, strlen(resource));
+
+    return (size_t)((hash == 0 ? digest.low : digest.high) % (size * CHAR_BIT));
+}
+
+static bool
+filter_has(struct mu_span bits, const char *resource)
+{
+    for (unsigned hash = 0; hash < FILTER_HASHES_COUNT; hash++) {
+        const size_t at = filter_locate(resource, bits.size, hash);
+
+        if ((bits.data[at / CHAR_BIT] & (1U << (at % CHAR_BIT))) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Moves the instances of 'node' that fit a filter out of 'all'. The result is empty if none does.
+ */
+static struct mu_span
+filter_make(const struct mu_state *state, const struct mu_state_node *node, instance_list *all,
+            size_t size_max, struct mu_arena *arena)
+{
+    MU_VEC(const char *) names = {0};
+    unsigned char *bits;
+    size_t count = 0;
+    size_t size;
+
+    for (size_t i = 0; i < all->count; i++) {
+        if (fits_filter(state, node, &all->items[i], arena)) {
+            *mu_vec_add(arena, &names) = all->items[i].resource;
+        } else {
+            all->items[count++] = all->items[i];
+        }
+    }
+    all->count = count;
+    size = names.count * FILTER_NAME_SIZE < size_max ? names.count * FILTER_NAME_SIZE : size_max;
+    bits = mu_arena_new(arena, unsigned char, size + 1);
+    for (size_t i = 0; i < names.count; i++) {
+        for (unsigned hash = 0; hash < FILTER_HASHES_COUNT; hash++) {
+            const size_t at = filter_locate(names.items[i], size, hash);
+
+            bits[at / CHAR_BIT] |= (unsigned char)(1U << (at % CHAR_BIT));
+        }
+    }
+    return (struct mu_span){bits, size};
+}
+
+/* Adds filters to 'saved' if 'all' needs more than 'size_max' bytes, and returns their size. Their
+ * bits take at most half of the space. */
+static size_t
+filters_add(const struct mu_state *state, instance_list *all, struct mu_hidden_saved *saved,
+            size_t size_max, struct mu_arena *arena)
+{
+    const uint32_t voters_count = mu_state_count_voters(state);
+    size_t size = 0;
+
+    for (size_t i = 0; i < all->count; i++) {
+        size += instance_size(&all->items[i]);
+    }
+    if (size <= size_max) {
+        return 0;
+    }
+    size = 0;
+    saved->filters = mu_arena_new(arena, struct mu_hidden_saved_filter, voters_count + 1);
+    for (uint32_t i = 0; i < state->nodes_count && size < size_max; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        const struct mu_span bits =
+            mu_state_is_voter(node)
+                ? filter_make(state, node, all, size_max / 2 / voters_count + 1, arena)
+                : (struct mu_span){0};
+
+        if (bits.size > 0) {
+            saved->filters[saved->filters_count++] =
+                (struct mu_hidden_saved_filter){node->id, node->boot_id, bits};
+            size += ENTRY_SIZE + strlen(node->boot_id) + bits.size;
+        }
+    }
+    return size;
+}
+
 struct mu_hidden_saved
 mu_hidden_saved_make(const struct mu_state *state, struct mu_arena *arena, size_t size_max)
 {
-    MU_VEC(struct mu_hidden_saved_instance) ranked[RANKS_COUNT] = {0}, instances = {0};
+    instance_list ranked[RANKS_COUNT] = {0}, instances = {0}, all;
     MU_VEC(struct mu_pair) containers = {0};
-    struct mu_state_history_cursor cursor = {0};
-    const struct mu_state_history *row;
-    const struct candidates candidates = candidates_find(state, arena);
+    struct mu_hidden_saved saved = {0};
     size_t size = 0;
 
     if (mu_state_level(state) < MU_FEATURE_HIDDEN) {
@@ -127,18 +249,12 @@ mu_hidden_saved_make(const struct mu_state *state, struct mu_arena *arena, size_
             *mu_vec_add(arena, &containers) = (struct mu_pair){node->name, former};
         }
     }
-    while ((row = mu_state_next_history(state, &cursor))) {
-        if (is_saved(state, row, candidates)) {
-            const struct mu_hidden_saved_instance instance = {
-                .node_id = row->node_id,
-                .boot_id = mu_state_find_node(state, row->node_id)->boot_id,
-                .resource = row->op.resource,
-                .agent = row->agent,
-                .may_be_promoted = mu_evidence_may_be_promoted(state, row)};
-            const unsigned rank = rank_of(state, &instance, arena);
+    all = instances_list(state, arena);
+    size += filters_add(state, &all, &saved, size < size_max ? size_max - size : 0, arena);
+    for (size_t i = 0; i < all.count; i++) {
+        const unsigned rank = rank_of(state, &all.items[i], arena);
 
-            *mu_vec_add(arena, &ranked[rank]) = instance;
-        }
+        *mu_vec_add(arena, &ranked[rank]) = all.items[i];
     }
     for (unsigned rank = 0; rank < RANKS_COUNT; rank++) {
         for (size_t i = 0; i < ranked[rank].count && size < size_max; i++) {
@@ -146,8 +262,11 @@ mu_hidden_saved_make(const struct mu_state *state, struct mu_arena *arena, size_
             *mu_vec_add(arena, &instances) = ranked[rank].items[i];
         }
     }
-    return (struct mu_hidden_saved){instances.items, (uint32_t)instances.count, containers.items,
-                                    (uint32_t)containers.count};
+    saved.instances = instances.items;
+    saved.instances_count = (uint32_t)instances.count;
+    saved.containers = containers.items;
+    saved.containers_count = (uint32_t)containers.count;
+    return saved;
 }
 
 static bool
@@ -170,7 +289,7 @@ has_any(const struct mu_state *state)
 bool
 mu_hidden_saved_is_empty(const struct mu_hidden_saved *saved)
 {
-    return saved->instances_count == 0 && saved->containers_count == 0;
+    return saved->instances_count == 0 && saved->containers_count == 0 && saved->filters_count == 0;
 }
 
 bool
@@ -197,11 +316,22 @@ instance_visit(struct mu_archive *archive, struct mu_hidden_saved_instance *inst
     mu_archive_bool(archive, &instance->may_be_promoted);
 }
 
+static void
+filter_visit(struct mu_archive *archive, struct mu_hidden_saved_filter *filter)
+{
+    mu_archive_u32(archive, &filter->node_id);
+    mu_archive_text(archive, &filter->boot_id);
+    mu_archive_span(archive, &filter->bits);
+}
+
 void
 mu_hidden_saved_visit(struct mu_archive *archive, struct mu_hidden_saved *saved)
 {
     MU_ARCHIVE_LIST(archive, saved->instances, saved->instances_count, instance_visit);
     mu_archive_pairs(archive, &saved->containers, &saved->containers_count);
+    if (mu_archive_more(archive, saved->filters_count > 0)) {
+        MU_ARCHIVE_LIST(archive, saved->filters, saved->filters_count, filter_visit);
+    }
 }
 
 /* Users forbid a probe because it fails on a freshly booted node. If that boot cannot be ruled out,
@@ -244,13 +374,42 @@ instance_restore(struct mu_state *state, const struct mu_hidden_saved_instance *
     }
 }
 
+static void
+filter_restore(struct mu_state *state, const struct mu_hidden_saved_filter *filter,
+               struct mu_arena *scratch)
+{
+    const struct mu_state_node *node = mu_state_find_node(state, filter->node_id);
+
+    for (uint32_t i = 0; node && filter->bits.size > 0 && i < state->config->resources_count; i++) {
+        const struct mu_config_resource *one = &state->config->resources[i];
+
+        if (one->kind == MU_RESOURCE_PRIMITIVE && filter_has(filter->bits, one->id) &&
+            !is_unwanted(state, node->id, one->id, scratch)) {
+            instance_restore(state,
+                             &(struct mu_hidden_saved_instance){
+                                 .node_id = node->id,
+                                 .boot_id = filter->boot_id,
+                                 .resource = one->id,
+                                 .agent = {.class_name = one->class_name,
+                                           .provider = one->provider ? one->provider : "",
+                                           .type = one->type}},
+                             scratch);
+        }
+    }
+}
+
 void
 mu_hidden_saved_restore_instances(struct mu_state *state, const struct mu_hidden_saved *saved,
                                   struct mu_arena *scratch)
 {
-    for (uint32_t i = 0; mu_state_level(state) >= MU_FEATURE_HIDDEN && i < saved->instances_count;
-         i++) {
+    if (mu_state_level(state) < MU_FEATURE_HIDDEN || !state->config) {
+        return;
+    }
+    for (uint32_t i = 0; i < saved->instances_count; i++) {
         instance_restore(state, &saved->instances[i], scratch);
+    }
+    for (uint32_t i = 0; i < saved->filters_count; i++) {
+        filter_restore(state, &saved->filters[i], scratch);
     }
 }
 

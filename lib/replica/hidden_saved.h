@@ -7,7 +7,10 @@
  * These are the instances of hidden.h, and the containers in which guests still run after they
  * were given other ones. They are stored beside the promise. A restored instance counts as active
  * only until its probe, so a list that is older than the state does no harm. A former container is
- * current, because a guest that has connected again gets no work until the list is stored. */
+ * current, because a guest that has connected again gets no work until the list is stored.
+ *
+ * A voter can run any number of hidden instances for good. If the list cannot hold them, a Bloom
+ * filter of their names takes their place. It omits none, and a false match only costs a probe. */
 
 #include "replica/apply.h"
 
@@ -19,11 +22,19 @@ struct mu_hidden_saved_instance {
     bool may_be_promoted;
 };
 
+struct mu_hidden_saved_filter {
+    uint32_t node_id;
+    const char *boot_id;
+    struct mu_span bits;
+};
+
 struct mu_hidden_saved {
     struct mu_hidden_saved_instance *instances;
     uint32_t instances_count;
     struct mu_pair *containers; /* The name of a guest, and its former container. */
     uint32_t containers_count;
+    struct mu_hidden_saved_filter *filters;
+    uint32_t filters_count;
 };
 
 struct mu_hidden_saved_cache {
