@@ -937,6 +937,15 @@ START_TEST(a_resource_on_two_nodes_is_a_problem)
     ck_assert_str_eq(text_of(answer, "health"), "degraded");
     ck_assert_ptr_nonnull(find(json_object_get(answer, "problems"), "what", "web"));
     json_decref(answer);
+
+    /* An operation of an unmanaged resource stops nothing. */
+    before[0].pending_task = "monitor";
+    before[0].is_managed = false;
+    answer = mu_show_status(&sight, &arena);
+    ck_assert_ptr_nonnull(
+        strstr(text_of(find(json_object_get(answer, "problems"), "what", "web"), "next"),
+               "stop it manually"));
+    json_decref(answer);
 }
 END_TEST
 

@@ -230,6 +230,7 @@ histories_fill(const struct mu_state *state, uint32_t node_id,
         }
         resource = &resources[to->resources_count - 1];
         op_fill(row, arena, &ops[i]);
+        ops[i].is_presumed |= mu_hidden_is_unverified(state, row);
         resource->ops_count++;
         resource->is_unproven |= row->slot == MU_SLOT_FAILURE && mu_unproven_is_listed(state, row);
     }

@@ -779,6 +779,9 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
                      (instance->after && instance->after->role > MU_ROLE_STOPPED &&
                       !instance->is_blocked);
 
+    if (instance->is_duplicated && !instance->is_managed) {
+        return "the cluster does not stop it; stop it manually on all nodes but one, and check its data";
+    }
     if (instance->is_duplicated && instance->next) {
         return "the cluster is stopping it as multiple-active requires; then check its data";
     }

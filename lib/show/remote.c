@@ -260,6 +260,7 @@ mu_show_remote_diagnose_node(const struct mu_status_context *context,
 {
     struct mu_diagnostic problem = {
         .severity = MU_SEVERITY_WARNING, .object = node->name, .since_ms = node->since_ms};
+    bool is_stopped;
 
     switch (node->state) {
     case MU_NODE_STATE_ACTIVE:
@@ -278,18 +279,18 @@ mu_show_remote_diagnose_node(const struct mu_status_context *context,
         problem.remedies.command = mu_show_remote_confirm_command(context, node->id, arena);
         break;
     case MU_NODE_STATE_LOST_GRACE:
-        problem.message = "the connection was lost, and the node's resources are left in place";
-        problem.detail = is_paused ? "the cluster keeps trying to connect"
-                                   : "the node will be fenced unless a member can connect to it";
-        if (!connection_failure_text(node) && !mu_state_is_left_alone(node)) {
-            problem.message =
-                "the cluster has stopped the connection, and the node's resources are left in place";
-            problem.detail =
-                mu_text_make(arena,
-                             "the cluster will connect again, and fences the node only "
-                             "if that fails; for the cause, run: muster why %s",
-                             node->name);
-        }
+        is_stopped = node->remote.cause == MU_LINK_CAUSE_NONE && !mu_state_is_left_alone(node);
+        problem.message =
+            is_stopped
+                ? "the cluster has stopped the connection, and the node's resources are left in place"
+                : "the connection was lost, and the node's resources are left in place";
+        problem.detail =
+            is_paused    ? "the cluster keeps trying to connect"
+            : is_stopped ? mu_text_make(arena,
+                                        "the cluster will connect again, and fences the node only "
+                                        "if that fails; for the cause, run: muster why %s",
+                                        node->name)
+                         : "the node will be fenced unless a member can connect to it";
         if (!is_paused && !mu_state_is_left_alone(node)) {
             add_next_step(context, node, &problem, arena);
         }
