@@ -811,7 +811,7 @@ mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms)
     struct mu_state *state = apply->state;
     int64_t skipped_ms = elapsed_ms > STEP_MS_MAX ? elapsed_ms - STEP_MS_MAX : 0;
     bool is_decisive = mu_remotes_has_sole_quorum(state);
-    const bool is_paused = are_all_members_condemned(state);
+    const bool can_connect = !are_all_members_condemned(state);
     bool is_retry_due = false;
 
     member_timeouts_check(apply, skipped_ms);
@@ -828,7 +828,7 @@ mu_apply_link_tick(struct mu_apply *apply, int64_t elapsed_ms)
             is_retry_due = true;
         } else if (is_connection_awaited(node)) {
             const bool may_give_up =
-                !is_paused && (is_decisive || mu_remotes_may_give_up(state, node));
+                can_connect && (is_decisive || mu_remotes_may_give_up(state, node));
 
             node->remote.failed_ms += may_give_up ? skipped_ms : elapsed_ms;
             if (mu_remotes_was_down(node) &&
