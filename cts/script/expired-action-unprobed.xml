@@ -9,8 +9,15 @@
   <resources>
     <primitive id="web" class="ocf" provider="sim" type="Work"/>
     <primitive id="media" class="ocf" provider="sim" type="Work"/>
+    <clone id="tapes">
+      <meta_attributes id="tapes-meta">
+        <nvpair id="tapes-max" name="clone-max" value="0"/>
+      </meta_attributes>
+      <primitive id="tape" class="ocf" provider="sim" type="Work"/>
+    </clone>
   </resources>
   <constraints>
+    <rsc_location id="media-home" rsc="media" node="n3" score="100"/>
     <rsc_location id="media-not" rsc="media" node="n3" score="-INFINITY"
                   resource-discovery="never"/>
   </constraints>

@@ -8,10 +8,17 @@
   <nodes/>
   <resources>
     <primitive id="web" class="ocf" provider="sim" type="Work"/>
-    <primitive id="tape" class="ocf" provider="sim" type="Work"/>
     <primitive id="media" class="ocf" provider="sim" type="Work"/>
+    <clone id="tapes">
+      <meta_attributes id="tapes-meta">
+        <nvpair id="tapes-max" name="clone-max" value="3"/>
+      </meta_attributes>
+      <primitive id="tape" class="ocf" provider="sim" type="Work"/>
+    </clone>
   </resources>
-  <constraints></constraints>
+  <constraints>
+    <rsc_location id="media-home" rsc="media" node="n3" score="100"/>
+  </constraints>
   <rsc_defaults>
     <meta_attributes id="defaults">
       <nvpair id="defaults-timeout" name="failure-timeout" value="10s"/>

@@ -958,7 +958,8 @@ can_be_probed(const struct mu_history *history)
 }
 
 /* Pacemaker forgets a failed action when it expires, and relies on a probe. Where no probe follows,
- * the resource might still be active, so it is stopped. The failure has no other consequence. */
+ * the resource might still be active, so it is stopped. A failed probe is no such evidence once
+ * the user has turned discovery off, and its record is deleted as by a cleanup. */
 static void
 expired_action_replay(struct mu_history *history)
 {
@@ -967,11 +968,19 @@ expired_action_replay(struct mu_history *history)
     const struct mu_status_op *op = history->op;
 
     if ((sched->flags & MU_SCHED_BARE) || op->is_failure || resource->is_connection ||
-        history_result_is_masked(history) || can_be_probed(history)) {
+        !sched->nodes[history->node].is_online || history_result_is_masked(history) ||
+        can_be_probed(history)) {
         return;
     }
     if (mu_failure_choose_recovery(sched, resource, history->node, op) == MU_ANSWER_IGNORE) {
         op_done(history, op_is_probe(op) ? MU_RC_OK : op->expected_rc);
+    } else if (op->rc == MU_RC_FAILED_PROMOTED) {
+        resource->role = MU_ROLE_PROMOTED;
+        failure_note(history, MU_ANSWER_RESTART);
+    } else if (op_is_probe(op) && !resource->is_removed) {
+        mu_explain_set_cause(
+            sched, mu_action_get(sched, resource, mu_key(MU_VERB_DELETE), history->node, true),
+            "its failed probe has expired (failure-timeout)");
     } else {
         failure_note(history, MU_ANSWER_RESTART);
     }
