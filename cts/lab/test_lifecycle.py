@@ -168,6 +168,7 @@ class Lifecycle(LabTest):
         for node in "node1", "node2":
             self.wait_retired(node)
         self.assertEqual(self.lab.both(STATES), {})
+        self.lab.run("node1", "test", "!", "-e", "/run/corosync.pid")
         self.assertIn("nothing was changed", self.good("cluster", "destroy", "--yes"))
         self.refused("muster cluster init", "cluster", "start", "--all")
         for content in "first", "second":

@@ -119,7 +119,7 @@ plan_print(struct mu_tool *tool, const struct destroy *destroy)
 }
 
 static int
-corosync_stop(struct mu_tool *tool, const struct mu_ringconf *conf)
+corosync_stop(struct mu_tool *tool)
 {
     static const char *const services[] = {"corosync-qdevice", "corosync"};
 
@@ -127,7 +127,7 @@ corosync_stop(struct mu_tool *tool, const struct mu_ringconf *conf)
         (void)mu_setup_machine_run_program(
             (const char *[]){"systemctl", "disable", "--now", services[i], NULL}, true);
     }
-    if (!mu_setup_peers_list_running(tool, conf, true)) {
+    if (!mu_setup_peers_has_corosync(tool)) {
         return MU_TOOL_OK;
     }
     /* It was started without systemd. Corosync accepts the request before it shuts down. */
@@ -209,7 +209,7 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
         code = mu_setup_guard_stop(tool);
     }
     if (!code && !destroy->keeps_corosync) {
-        code = corosync_stop(tool, &machine->conf);
+        code = corosync_stop(tool);
     }
     if (!code) {
         code = mu_setup_state_archive(tool, &retired);
@@ -307,7 +307,7 @@ has_nothing_to_destroy(struct mu_tool *tool, const struct destroy *destroy)
     }
     return !machine->files[0].before && !machine->files[1].before &&
            !mu_setup_state_has_config(tool) && !destroy->status &&
-           !mu_setup_peers_list_running(tool, &machine->conf, true);
+           !mu_setup_peers_has_corosync(tool);
 }
 
 static int

@@ -3,6 +3,7 @@
 
 #include <corosync/cpg.h>
 #include <corosync/votequorum.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <netdb.h>
 #include <string.h>
@@ -14,7 +15,7 @@
 
 enum {
     STOP_MS = 30 * 60 * 1000,
-    COROSYNC_EXIT_MS = 90 * 1000, /* As long as systemd waits for a service. */
+    COROSYNC_EXIT_MS = 30 * 1000,
     SSH_MS = STOP_MS,
     SSH_FAILED = 255, /* The exit status of ssh itself. */
     OUTPUT_SIZE_MAX = 16384,
@@ -100,11 +101,25 @@ mu_setup_peers_wait_stopped(struct mu_tool *tool, const struct mu_ringconf *conf
 }
 
 bool
+mu_setup_peers_has_corosync(struct mu_tool *tool)
+{
+    /* Corosync holds this lock until it exits, also while it is too busy to answer. */
+    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    const int fd = open("/run/corosync.pid", O_RDONLY | O_CLOEXEC);
+    const bool is_locked = fd >= 0 && fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return is_locked || mu_setup_peers_list_running(tool, &(struct mu_ringconf){0}, true);
+}
+
+bool
 mu_setup_peers_wait_corosync_exited(struct mu_tool *tool)
 {
     int64_t end_ms = mu_tool_now_ms() + COROSYNC_EXIT_MS;
 
-    while (mu_setup_peers_list_running(tool, &(struct mu_ringconf){0}, true)) {
+    while (mu_setup_peers_has_corosync(tool)) {
         if (mu_setup_machine_is_interrupted() || mu_tool_now_ms() > end_ms) {
             return false;
         }

@@ -28,7 +28,10 @@ MU_NODISCARD int mu_setup_peers_check_none_running(struct mu_tool *tool);
  * if Corosync does not answer. */
 MU_NODISCARD bool mu_setup_peers_wait_stopped(struct mu_tool *tool, const struct mu_ringconf *conf);
 
-/* Waits until the local Corosync no longer answers. False after a timeout or a signal. */
+/* Returns whether Corosync runs on this machine, even if it does not answer. */
+bool mu_setup_peers_has_corosync(struct mu_tool *tool);
+
+/* Waits until it has exited. False after a timeout or a signal. */
 MU_NODISCARD bool mu_setup_peers_wait_corosync_exited(struct mu_tool *tool);
 
 /* Returns whether the node 'id' is in Corosync's membership. */
