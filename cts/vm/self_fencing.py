@@ -396,7 +396,7 @@ def q35(guests: list[Guest]) -> None:
 
 def check_boot(guests: list[Guest]) -> None:
     report(run(guests[0], "hostname && cat /sys/class/watchdog/watchdog0/identity /sys/block/vd[abc]/size"
-                          " && muster --version", r"^n1\si6300ESB timer\s16384\s524288\s131072\s"))
+                          " && muster --version", r"^n1\si6300ESB timer\s16384\s524288\s1048576\s"))
 
 
 # With the number of guests.
