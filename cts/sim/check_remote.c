@@ -35,9 +35,12 @@ mu_check_remote_frame(struct mu_sim *sim, uint32_t machine, struct mu_span bytes
     struct mu_sim_machine *self = &sim->remotes.machines[machine];
     struct mu_link_frame frame;
     const struct mu_op *op = &frame.run.request.op;
+    /* A forced start resets the record of the checks. */
+    const uint32_t acked =
+        sim->checks.acked.version > 0 ? sim->checks.acked.version : sim->survivor.acked_version;
     uint64_t key;
 
-    self->heard_version = sim->checks.acked.version > 0 ? sim->checks.acked.version - 1 : 0;
+    self->heard_version = acked > 0 ? acked - 1 : 0;
     mu_arena_reset(&sim->checks.scratch);
     if (!mu_link_frame_decode(&sim->checks.scratch, bytes, &frame)) {
         mu_sim_fail(sim, "%s gets a frame that cannot be decoded", self->name);
