@@ -329,9 +329,10 @@ mu_hidden_saved_visit(struct mu_archive *archive, struct mu_hidden_saved *saved)
 {
     MU_ARCHIVE_LIST(archive, saved->instances, saved->instances_count, instance_visit);
     mu_archive_pairs(archive, &saved->containers, &saved->containers_count);
-    if (mu_archive_more(archive, saved->filters_count > 0)) {
-        MU_ARCHIVE_LIST(archive, saved->filters, saved->filters_count, filter_visit);
+    if (!mu_archive_more(archive, saved->filters_count > 0)) {
+        return;
     }
+    MU_ARCHIVE_LIST(archive, saved->filters, saved->filters_count, filter_visit);
 }
 
 /* Users forbid a probe because it fails on a freshly booted node. If that boot cannot be ruled out,
