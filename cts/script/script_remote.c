@@ -126,6 +126,10 @@ mu_script_remote_act(struct mu_sim *sim, char *const *words, unsigned count)
     if (count < 2 || !sim->remotes.machines) {
         return false;
     }
+    if (count == 2 && strcmp(words[0], "remote-fencing") == 0 && strcmp(words[1], "fails") == 0) {
+        sim->options.device = MU_SIM_LEASE_DEVICE_FAILS;
+        return true;
+    }
     if (count == 3 && strcmp(words[0], "plant") == 0) {
         return plant(sim, mu_sim_remote_find_service(sim, words[1]),
                      mu_sim_remote_find_machine(sim, words[2]));

@@ -12,6 +12,7 @@
  *   remote NAME fence        a client of n1 asks for its fencing
  *   remote NAME slow         a stop takes 90 s there
  *   remote NAME stuck|ok     every stop fails there; it succeeds again
+ *   remote-fencing fails     the fence device fails for these machines from now on
  *   plant SERVICE MACHINE    the service runs there, unknown to the cluster
  *   attribute NODE NAME VALUE...
  *                            sets a transient attribute of a member

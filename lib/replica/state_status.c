@@ -402,9 +402,12 @@ remote_fill(const struct mu_state *state, const struct mu_state_node *from,
     to->is_reconnect_delayed = from->remote.retry_ms != 0;
     to->is_orphaned = to->remote_state == MU_REMOTE_STATE_HELD &&
                       mu_remotes_is_orphaned(state, from);
-    to->is_overdue = to->remote_state == MU_REMOTE_STATE_HELD &&
-                     (state->time_ms - from->remote.failed_ms >= MU_REMOTES_OVERDUE_MS ||
-                      mu_hidden_awaits_probe(state, from));
+    if (to->remote_state == MU_REMOTE_STATE_HELD) {
+        to->is_overdue = state->time_ms - from->remote.failed_ms >= MU_REMOTES_OVERDUE_MS ||
+                         mu_hidden_awaits_probe(state, from);
+    } else if (to->remote_state == MU_REMOTE_STATE_UNCLEAN) {
+        to->is_overdue = from->remote.kind == MU_REMOTE_KIND_REMOTE && !from->remote.is_condemned;
+    }
     if (mu_state_is_left_alone(from) || mu_remotes_was_down(from)) {
         to->expected = MU_EXPECTED_DOWN; /* It is not fenced for want of a connection. */
     }

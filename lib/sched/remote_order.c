@@ -221,7 +221,7 @@ mu_remote_order_must_reconnect(const struct mu_sched *sched,
         resource->remote_node != MU_STATE_NONE ? &sched->nodes[resource->remote_node] : NULL;
     const struct mu_sched_resource *container = resource->container;
 
-    return node && node->is_held && node->status->is_overdue &&
+    return node && (node->is_held || node->is_unclean) && node->status->is_overdue &&
            node->status->expected != MU_EXPECTED_DOWN &&
            (!container ||
             (!node->needs_reset && !container->is_failed && container->running_on.count > 0));
@@ -235,7 +235,8 @@ reconnect_unblock(const struct mu_sched *sched, struct mu_ordering *ordering)
     if (then && mu_remote_order_must_reconnect(sched, then) &&
         ordering->then_key == mu_key(MU_VERB_START) &&
         (ordering->id || (ordering->first_resource && ordering->first_resource != then))) {
-        ordering->flags = MU_ORDER_ORDERED;
+        /* The prerequisite of an unclean node can be waiting for a fencing that keeps failing. */
+        ordering->flags = sched->nodes[then->remote_node].is_unclean ? 0 : MU_ORDER_ORDERED;
     }
 }
 
