@@ -945,6 +945,25 @@ START_TEST(a_resource_on_two_nodes_is_a_problem)
     ck_assert_ptr_nonnull(
         strstr(text_of(find(json_object_get(answer, "problems"), "what", "web"), "next"),
                "stop it manually"));
+    ck_assert_str_eq(text_of(find(json_object_get(answer, "problems"), "what", "web"), "clear"),
+                     "muster resource refresh web");
+    json_decref(answer);
+}
+END_TEST
+
+START_TEST(an_unmanaged_instance_beyond_clone_max_is_a_problem)
+{
+    json_t *answer;
+
+    place("ping", "ping:0", 0, 0, NULL);
+    place("ping", "ping:1", 1, 1, NULL);
+    before[0].is_managed = before[1].is_managed = false;
+    before[1].is_removed = true;
+    answer = mu_show_status(&sight, &arena);
+    ck_assert_str_eq(text_of(answer, "health"), "degraded");
+    ck_assert_ptr_nonnull(
+        strstr(text_of(find(json_object_get(answer, "problems"), "what", "ping:1"), "text"),
+               "clone-max"));
     json_decref(answer);
 }
 END_TEST
@@ -1825,6 +1844,7 @@ main(void)
     tcase_add_test(tcase, a_resource_on_an_unclean_node_is_unknown_and_then_down);
     tcase_add_test(tcase, without_fencing_no_work_waits_for_proof);
     tcase_add_test(tcase, a_resource_on_two_nodes_is_a_problem);
+    tcase_add_test(tcase, an_unmanaged_instance_beyond_clone_max_is_a_problem);
     tcase_add_test(tcase, without_a_configuration_the_nodes_are_shown);
     tcase_add_test(tcase, without_a_configuration_tickets_are_shown);
     tcase_add_loop_test(tcase, broken_utf8_is_replaced_byte_by_byte, 0, 9);

@@ -212,6 +212,13 @@ mu_why_release(const struct mu_why *why, uint32_t instance)
                       "muster configure property self-fencing=true"},
             .count = 2};
     }
+    /* A cleanup ignores an instance that has not failed. */
+    if (about->is_blocked && about->active_count > 1 &&
+        !mu_why_failure(why, instance, about->current)) {
+        return mu_why_single(mu_text_make(
+            why->arena, "stop it manually on all nodes but one, then: muster resource refresh %s",
+            about->id));
+    }
     if (node && about->is_blocked) {
         return mu_why_cleanup(why, about->id, node);
     }

@@ -816,7 +816,7 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
 
 /* A fail count can outlive the record of its failure, as after a change of the agent. */
 static bool
-is_banned_by_fail_count(const struct report *report, const struct mu_tree_item *instance)
+is_banned_until_cleanup(const struct report *report, const struct mu_tree_item *instance)
 {
     const struct mu_plan *plan = report->sight->plan;
     const struct mu_plan_placement *after = instance->after;
@@ -829,8 +829,9 @@ is_banned_by_fail_count(const struct report *report, const struct mu_tree_item *
     for (uint32_t from = after->index; from != MU_PLAN_NONE; from = plan->instances[from].parent) {
         for (uint32_t at = plan->instances[from].reason_first; at < plan->reasons_count;
              at = plan->reasons[at].next) {
-            if (plan->reasons[at].kind == MU_REASON_THRESHOLD &&
-                plan->instances[plan->reasons[at].other].config == after->primitive) {
+            if (plan->reasons[at].kind == MU_REASON_MULTIPLE_ACTIVE ||
+                (plan->reasons[at].kind == MU_REASON_THRESHOLD &&
+                 plan->instances[plan->reasons[at].other].config == after->primitive)) {
                 return true;
             }
         }
@@ -850,6 +851,33 @@ cleanup_command(const struct report *report, const struct mu_tree_item *instance
                         block ? mu_state_find_node(state, block->node_id)->name : "");
 }
 
+/* With multiple-active=block, the problem of one member stands for its whole group. */
+static bool
+is_blocked_by_duplicate(const struct mu_tree_item *instance)
+{
+    const struct mu_tree_item *group = instance->parent;
+
+    return instance->is_blocked && !instance->is_duplicated && group &&
+           group->kind == MU_RESOURCE_GROUP &&
+           MU_ANY(member, group->children.items, group->children.count, (*member)->is_duplicated);
+}
+
+/* Only a probe finds that a duplicate has been stopped manually. */
+static struct mu_remedies
+remedies_of(const struct report *report, const struct mu_tree_item *instance)
+{
+    if (instance->is_duplicated && !instance->is_managed) {
+        return (struct mu_remedies){
+            .command = mu_text_make(report->arena, "muster resource refresh %s", instance->id)};
+    }
+    if (instance->is_blocked || is_banned_until_cleanup(report, instance)) {
+        return (struct mu_remedies){.action = "cleanup",
+                                               .command = cleanup_command(report, instance)};
+    }
+    return (struct mu_remedies){.action =
+                                               report->lacks_fencing ? "add-fence-device" : NULL};
+}
+
 /* Instances that should be somewhere and are not going to be, and those that
  * the cluster will not touch any more. Failures have been named already. */
 static void
@@ -858,13 +886,12 @@ add_unplaced(struct report *report)
     remedies_prepare(report);
     for (uint32_t i = 0; i < report->tree->instances_count; i++) {
         const struct mu_tree_item *one = report->tree->instances[i];
-        bool needs_cleanup;
 
         if ((!one->is_blocked && !one->is_duplicated && is_excused(one)) ||
+            is_blocked_by_duplicate(one) ||
             mu_history_index_find(&report->histories, one->resource).has_failed) {
             continue;
         }
-        needs_cleanup = one->is_blocked || is_banned_by_fail_count(report, one);
         add(report,
             &(struct mu_diagnostic){
                 .severity = MU_SEVERITY_ERROR,
@@ -881,10 +908,38 @@ add_unplaced(struct report *report)
                     one->reason ? one->reason
                                 : "the cluster takes no further action on the resource"),
                 .detail = remedy_of(report, one),
-                .remedies.action = needs_cleanup           ? "cleanup"
-                          : report->lacks_fencing ? "add-fence-device"
-                                                  : NULL,
-                .remedies.command = needs_cleanup ? cleanup_command(report, one) : NULL});
+                .remedies = remedies_of(report, one)});
+    }
+}
+
+/* Returns whether 'instance' runs although its clone has enough others, and nothing stops it. */
+static bool
+is_lasting_surplus(const struct mu_tree_item *instance)
+{
+    return instance->is_removed && instance->index != MU_CONFIG_NONE && !instance->is_managed &&
+           instance->nodes_count > 0 && !instance->next && !instance->is_failed &&
+           !instance->is_blocked && !instance->is_unknown && !instance->is_held;
+}
+
+static void
+add_surplus(struct report *report)
+{
+    for (uint32_t i = 0; i < report->tree->instances_count; i++) {
+        const struct mu_tree_item *one = report->tree->instances[i];
+
+        if (is_lasting_surplus(one)) {
+            add(report,
+                &(struct mu_diagnostic){
+                    .severity = MU_SEVERITY_ERROR,
+                    .object = one->name,
+                    .message = mu_text_make(
+                        report->arena,
+                        "more instances are active than clone-max or clone-node-max allows, including one on %s",
+                        report->sight->snapshot->status->nodes[one->nodes[0]].name),
+                    .detail = "the cluster does not stop an unmanaged resource; stop the surplus manually",
+                    .remedies.command =
+                        mu_text_make(report->arena, "muster resource refresh %s", one->id)});
+        }
     }
 }
 
@@ -1123,6 +1178,7 @@ problems_collect(struct report *report)
     }
     if (sight->snapshot && !is_suspended) {
         add_unplaced(report);
+        add_surplus(report);
         add_vacant(report);
         add_all(report, mu_show_replication_problems(sight->snapshot, sight->plan, report->arena));
         add_lost_tickets(report);
