@@ -928,6 +928,8 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_STOP_FAILED:
     case MU_REASON_ON_FAIL_STOP:
         return mu_why_cleanup(why, id, where);
+    case MU_REASON_MULTIPLE_ACTIVE:
+        return mu_why_cleanup(why, id, "");
     case MU_REASON_UNPROVEN:
         return mu_why_cleanup(why, mu_arena_strndup(why->arena, id, strcspn(id, ":")),
                               reason->op ? "" : node_name(why, reason->other_node));
@@ -963,7 +965,6 @@ mu_why_lift(const struct mu_why *why, const struct mu_plan_reason *reason,
     case MU_REASON_CLONE:
     case MU_REASON_REPLICA:
     case MU_REASON_EXCLUSIVE:
-    case MU_REASON_MULTIPLE_ACTIVE:
     case MU_REASON_MEMBERS_ONLY:
     case MU_REASON_CONTAINER:
     case MU_REASON_PREREQUISITE:

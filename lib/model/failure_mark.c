@@ -18,7 +18,8 @@ enum {
 };
 
 static const char *const PREFIXES[] = {MU_FAILURE_MARK_SERIES, MU_FAILURE_MARK_STOPS,
-                                       MU_FAILURE_MARK_UNTESTED, MU_FAILURE_MARK_DRILL};
+                                       MU_FAILURE_MARK_UNTESTED, MU_FAILURE_MARK_DUPLICATE,
+                                       MU_FAILURE_MARK_DRILL};
 
 bool
 mu_failure_mark_is_name(const char *name)

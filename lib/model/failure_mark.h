@@ -7,7 +7,8 @@
  * The name of a mark is a prefix and the history id of a resource. Only replica/failure_record.h
  * writes marks, and advances them as time passes, so their readers need no clock.
  *
- * Invariant: a mark influences a plan only for a resource with a failure-backoff. */
+ * Invariant: a mark influences a plan only for a resource with a failure-backoff, or with
+ * multiple-active=stop_only. */
 
 #include "base/arena.h"
 #include "model/status.h"
@@ -18,10 +19,18 @@
 #define MU_FAILURE_MARK_DRILL MU_FAILURE_MARK "drill-"   /* A failed live drill; likewise. */
 /* A failed start or a crash loop with no start on that node since; outlives a ban and a reboot. */
 #define MU_FAILURE_MARK_UNTESTED MU_FAILURE_MARK "untested-"
+/* The resource was stopped because it ran on several nodes, and stays stopped until a cleanup. */
+#define MU_FAILURE_MARK_DUPLICATE MU_FAILURE_MARK "duplicate-"
 
 enum { MU_FAILURE_LOOP_COUNT = 3 }; /* So many failures in a series are a loop. */
 
-enum mu_failure_mark_kind { MU_MARK_SERIES, MU_MARK_STOPS, MU_MARK_UNTESTED, MU_MARK_DRILL };
+enum mu_failure_mark_kind {
+    MU_MARK_SERIES,
+    MU_MARK_STOPS,
+    MU_MARK_UNTESTED,
+    MU_MARK_DUPLICATE,
+    MU_MARK_DRILL
+};
 
 enum mu_failure_phase {
     MU_SERIES_FAILED,  /* The resource has not started since the last failure. */

@@ -7,6 +7,7 @@
 #include "model/params.h"
 #include "model/status_edit.h"
 #include "replica/feature.h"
+#include "replica/hidden.h"
 #include "replica/unproven.h"
 
 static const size_t PARAMS_SIZE_MAX = (size_t)1 << 30;
@@ -158,6 +159,14 @@ bool
 mu_evidence_is_presumed(const struct mu_state *state, const struct mu_state_history *row)
 {
     return row->reason_code == MU_FAILURE_PRESUMED && mu_state_level(state) >= MU_FEATURE_RULES_0_3;
+}
+
+bool
+mu_evidence_is_confirmed_active(const struct mu_state *state, const struct mu_state_history *last)
+{
+    return last && mu_evidence_get_activity(state, last) == MU_HOLD_YES &&
+           !mu_evidence_is_failure(last) && !mu_evidence_is_presumed(state, last) &&
+           !mu_hidden_is_unverified(state, last) && !*last->migrate_target;
 }
 
 bool

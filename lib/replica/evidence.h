@@ -38,6 +38,11 @@ bool mu_evidence_is_failure_ignored(const struct mu_state *state,
 void mu_evidence_mark_presumed(struct mu_state *state, struct mu_state_history *row);
 bool mu_evidence_is_presumed(const struct mu_state *state, const struct mu_state_history *row);
 
+/* Returns whether an agent has reported the resource of 'last' (null: no record) as running, and
+ * no live migration is involved. */
+bool mu_evidence_is_confirmed_active(const struct mu_state *state,
+                                     const struct mu_state_history *last);
+
 /* Returns whether nothing shows that the resource ever ran: it is only presumed to, or its
  * probe or start found no agent. A stop that finds no agent either has succeeded. */
 bool mu_evidence_is_activity_unproven(const struct mu_state *state,

@@ -6,6 +6,7 @@
 #include "health/hold_time.h"
 #include "model/lookup.h"
 #include "model/stateless.h"
+#include "replica/evidence.h"
 #include "replica/former_params.h"
 #include "replica/remotes.h"
 #include "replica/safety.h"
@@ -850,6 +851,47 @@ mu_failure_record_on_failure(struct mu_apply *apply, struct mu_state_node *node,
     }
 }
 
+/* The instances of an anonymous clone share a name, and are no duplicates of each other. */
+static bool
+stays_stopped_if_duplicated(const struct mu_state *state, const char *resource)
+{
+    const uint32_t primitive = mu_state_find_primitive(state->config, resource);
+
+    return mu_state_level(state) >= MU_FEATURE_STOP_ONLY && primitive != MU_CONFIG_NONE &&
+           mu_text_equal_or_null(
+               mu_lookup_meta(state->config, primitive, state->wall_ms, "multiple-active"),
+               "stop_only") &&
+           (mu_lookup_clone(state->config, primitive) == MU_CONFIG_NONE ||
+            !mu_text_equal(state->config->resources[primitive].id, resource));
+}
+
+static bool
+is_confirmed_on(const struct mu_state *state, const struct mu_state_node *node,
+                const char *resource)
+{
+    return mu_state_is_reachable(state, node->id) &&
+           mu_evidence_is_confirmed_active(state,
+                                           mu_evidence_find_last_op(state, node->id, resource));
+}
+
+void
+mu_failure_record_on_stop(struct mu_apply *apply, uint32_t node_id, const char *resource)
+{
+    const struct mu_state *state = apply->state;
+    struct mu_state_node *node = mu_state_get_node(apply->state, node_id);
+
+    if (is_enabled(state) && node && stays_stopped_if_duplicated(state, resource) &&
+        is_confirmed_on(state, node, resource) &&
+        MU_ANY(other, state->nodes, state->nodes_count,
+               other != node && is_confirmed_on(state, other, resource))) {
+        mark_write(apply, node,
+                   &(struct mu_failure_mark){.kind = MU_MARK_DUPLICATE,
+                                             .resource = resource,
+                                             .count = 1,
+                                             .last_ms = state->wall_ms});
+    }
+}
+
 const char *
 mu_failure_record_find_block(struct mu_arena *arena, const struct mu_state *state,
                              const struct mu_state_node *leaving)
@@ -893,6 +935,7 @@ mark_revise(struct mu_apply *apply, struct mu_state_node *node, struct mu_failur
     const int64_t until_ms = mark->until_ms;
 
     if (primitive == MU_CONFIG_NONE ||
+        (mark->kind == MU_MARK_DUPLICATE && !stays_stopped_if_duplicated(state, mark->resource)) ||
         (mark->kind == MU_MARK_UNTESTED && (!does_separate_causes(state, primitive) ||
                                             is_reconfigured(apply, node, mark->resource)))) {
         mark->count = 0;

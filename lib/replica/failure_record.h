@@ -17,6 +17,9 @@ void mu_failure_record_on_failure(struct mu_apply *apply, struct mu_state_node *
 
 void mu_failure_record_on_success(struct mu_apply *apply, const struct mu_pending_op *operation);
 
+/* Call it when a stop is released. */
+void mu_failure_record_on_stop(struct mu_apply *apply, uint32_t node_id, const char *resource);
+
 /* Call it before a plan clears the failures of 'resource' on 'node', which can be null. */
 void mu_failure_record_on_clear(struct mu_apply *apply, struct mu_state_node *node,
                                 const char *resource);

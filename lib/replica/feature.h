@@ -175,6 +175,8 @@ enum {
     MU_FEATURE_LOST_ARRIVAL = 10,
     /* A remote node is not given up while every member waits for its own fencing. */
     MU_FEATURE_CONDEMNED_MEMBERS = 10,
+    /* With multiple-active=stop_only, a mark keeps the resource stopped. */
+    MU_FEATURE_STOP_ONLY = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

@@ -529,6 +529,7 @@ release_resource(struct mu_apply *apply, uint32_t index)
     }
     if (action->task == MU_TASK_STOP) {
         mu_apply_count_crash(apply, action->node_id, action->op.resource);
+        mu_failure_record_on_stop(apply, action->node_id, action->op.resource);
     }
     if (action->task == MU_TASK_STOP || action->task == MU_TASK_MIGRATE_TO) {
         filter.recurring_only = true;

@@ -84,14 +84,6 @@ mu_waiver_list(struct mu_apply *apply)
     return waivers;
 }
 
-static bool
-is_reported_running(const struct mu_state *state, const struct mu_state_history *last)
-{
-    return last && mu_evidence_get_activity(state, last) == MU_HOLD_YES &&
-           !mu_evidence_is_failure(last) && !mu_evidence_is_presumed(state, last) &&
-           !mu_hidden_is_unverified(state, last) && !*last->migrate_target;
-}
-
 /* The cluster has not started a resource twice, unless that is a clone or is migrating. */
 static bool
 runs_elsewhere(const struct mu_state *state, const struct mu_state_node *node, uint32_t primitive)
@@ -101,7 +93,8 @@ runs_elsewhere(const struct mu_state *state, const struct mu_state_node *node, u
     return mu_lookup_clone(state->config, primitive) == MU_CONFIG_NONE &&
            MU_ANY(other, state->nodes, state->nodes_count,
                   other != node && other->state == MU_NODE_STATE_ACTIVE &&
-                      is_reported_running(state, mu_evidence_find_last_op(state, other->id, id)));
+                      mu_evidence_is_confirmed_active(
+                          state, mu_evidence_find_last_op(state, other->id, id)));
 }
 
 /* A lost node might have run more than the members have seen, whatever its record says. */

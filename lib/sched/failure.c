@@ -135,12 +135,31 @@ primitive_block(struct mu_sched *sched, uint32_t node, const struct mu_status_re
     }
 }
 
+static void
+duplicates_ban(struct mu_sched *sched, const struct mu_status_node *node)
+{
+    struct mu_failure_mark mark;
+    uint32_t at = 0;
+
+    while (mu_failure_mark_next(node->attributes, node->attributes_count, &at, &mark)) {
+        const uint32_t index = mark.kind == MU_MARK_DUPLICATE
+                                   ? mu_index_find(&sched->by_id, mark.resource)
+                                   : MU_INDEX_NONE;
+
+        if (index != MU_INDEX_NONE) {
+            mu_score_ban(sched, sched->resources.items[index],
+                         &(struct mu_plan_reason){.kind = MU_REASON_MULTIPLE_ACTIVE});
+        }
+    }
+}
+
 void
 mu_failure_read_blocks(struct mu_sched *sched)
 {
     for (uint32_t node = 0; node < sched->nodes_count; node++) {
         const struct mu_status_node *status = sched->nodes[node].status;
 
+        duplicates_ban(sched, status);
         for (uint32_t i = 0; i < status->resources_count; i++) {
             if (status->resources[i].is_blocked) {
                 primitive_block(sched, node, &status->resources[i]);

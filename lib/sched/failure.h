@@ -27,7 +27,8 @@ enum mu_answer {
 void mu_failure_read_failcounts(struct mu_sched *sched);
 
 /* Bans from all nodes each primitive whose history is marked as blocked on any node. Such a history
- * is not replayed: the resource has never run, and must not hold up the ones that do. */
+ * is not replayed: the resource has never run, and must not hold up the ones that do. It also bans
+ * what multiple-active=stop_only has stopped. */
 void mu_failure_read_blocks(struct mu_sched *sched);
 
 /* Returns how often 'resource' failed on 'node', as recorded, and when last in
