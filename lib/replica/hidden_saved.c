@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/text.h"
 #include "model/discovery.h"
 #include "model/params.h"
 #include "model/prerequisite.h"
@@ -12,6 +13,7 @@
 #include "replica/feature.h"
 #include "replica/hidden.h"
 #include "replica/remotes.h"
+#include "replica/removed.h"
 #include "wire/list.h"
 
 /* The stored size of an entry without its strings. */
@@ -137,8 +139,7 @@ static bool
 fits_filter(const struct mu_state *state, const struct mu_state_node *node,
             const struct mu_hidden_saved_instance *instance, struct mu_arena *scratch)
 {
-    return instance->node_id == node->id && !instance->may_be_promoted &&
-           mu_config_find_primitive(state->config, instance->resource) != MU_CONFIG_NONE &&
+    return instance->node_id == node->id &&
            !mu_evidence_is_other_agent(state->config, instance->resource, &instance->agent) &&
            !is_unwanted(state, node->id, instance->resource, scratch);
 }
@@ -375,25 +376,49 @@ instance_restore(struct mu_state *state, const struct mu_hidden_saved_instance *
     }
 }
 
+/* Restores the instance 'resource' of 'primitive' if 'filter' has it. Its probe finds its role. */
+static void
+filtered_restore(struct mu_state *state, const struct mu_hidden_saved_filter *filter,
+                 uint32_t primitive, const char *resource, struct mu_arena *scratch)
+{
+    const struct mu_config_resource *one = &state->config->resources[primitive];
+
+    if (filter_has(filter->bits, resource) &&
+        !is_unwanted(state, filter->node_id, resource, scratch)) {
+        instance_restore(state,
+                         &(struct mu_hidden_saved_instance){
+                             .node_id = filter->node_id,
+                             .boot_id = filter->boot_id,
+                             .resource = resource,
+                             .agent = {.class_name = one->class_name,
+                                       .provider = one->provider ? one->provider : "",
+                                       .type = one->type},
+                             .may_be_promoted =
+                                 mu_params_is_promotable(state->config, primitive, state->wall_ms)},
+                         scratch);
+    }
+}
+
 static void
 filter_restore(struct mu_state *state, const struct mu_hidden_saved_filter *filter,
                struct mu_arena *scratch)
 {
-    const struct mu_state_node *node = mu_state_find_node(state, filter->node_id);
+    const struct mu_config *config = state->config;
 
-    for (uint32_t i = 0; node && filter->bits.size > 0 && i < state->config->resources_count; i++) {
-        const struct mu_config_resource *one = &state->config->resources[i];
+    if (filter->bits.size == 0 || !mu_state_find_node(state, filter->node_id)) {
+        return;
+    }
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        const char *id = config->resources[i].id;
+        const int32_t count = config->resources[i].kind == MU_RESOURCE_PRIMITIVE
+                                  ? mu_removed_count_instances(state, config, i)
+                                  : 0;
 
-        if (one->kind == MU_RESOURCE_PRIMITIVE && filter_has(filter->bits, one->id) &&
-            !is_unwanted(state, node->id, one->id, scratch)) {
-            instance_restore(state,
-                             &(struct mu_hidden_saved_instance){
-                                 .node_id = node->id,
-                                 .boot_id = filter->boot_id,
-                                 .resource = one->id,
-                                 .agent = {.class_name = one->class_name,
-                                           .provider = one->provider ? one->provider : "",
-                                           .type = one->type}},
+        if (count < 0) {
+            filtered_restore(state, filter, i, id, scratch);
+        }
+        for (int32_t number = 0; number < count; number++) {
+            filtered_restore(state, filter, i, mu_text_make(scratch, "%s:%d", id, (int)number),
                              scratch);
         }
     }

@@ -10,7 +10,8 @@
  * current, because a guest that has connected again gets no work until the list is stored.
  *
  * A voter can run any number of hidden instances for good. If the list cannot hold them, a Bloom
- * filter of their names takes their place. It omits none, and a false match only costs a probe. */
+ * filter of their names takes their place. It omits none. A false match causes a probe despite
+ * resource-discovery, but only on a node where the resource may run. */
 
 #include "replica/apply.h"
 

@@ -368,9 +368,9 @@ mu_removed_is_former_agent(const struct mu_state *state, const struct mu_state_r
            !mu_removed_is_connection(state, removed);
 }
 
-/* Returns how many numbered instances a primitive has, or -1 if it runs under its own ID. */
-static int32_t
-instances_count(const struct mu_state *state, const struct mu_config *config, uint32_t primitive)
+int32_t
+mu_removed_count_instances(const struct mu_state *state, const struct mu_config *config,
+                           uint32_t primitive)
 {
     const struct mu_params_context clone = {
         .config = config, .resource = mu_lookup_clone(config, primitive), .now_ms = state->wall_ms};
@@ -419,7 +419,8 @@ mu_removed_list_instances(struct mu_arena *arena, const struct mu_state *state,
     for (uint32_t i = 0; i < primitives.count; i++) {
         struct mu_state_removed row = primitives.items[i];
         const char *id = row.resource;
-        const int32_t count = instances_count(state, config, mu_config_find_resource(config, id));
+        const int32_t count =
+            mu_removed_count_instances(state, config, mu_config_find_resource(config, id));
 
         if (count < 0) {
             *mu_vec_add(arena, &list) = row;
@@ -445,7 +446,7 @@ mu_removed_is_unconfigured(const struct mu_state *state, const char *id)
     if (primitive == MU_CONFIG_NONE) {
         return true;
     }
-    count = instances_count(state, config, primitive);
+    count = mu_removed_count_instances(state, config, primitive);
     /* An anonymous clone adopts numbered instances, as in Pacemaker. */
     if (count < 0 && strchr(id, ':') && mu_lookup_clone(config, primitive) != MU_CONFIG_NONE) {
         return false;

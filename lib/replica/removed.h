@@ -28,6 +28,10 @@ struct mu_removed {
 struct mu_removed mu_removed_list_primitives(struct mu_arena *arena, const struct mu_config *config,
                                              bool has_implied);
 
+/* Returns how many numbered instances a primitive has, or -1 if it runs under its own ID. */
+int32_t mu_removed_count_instances(const struct mu_state *state, const struct mu_config *config,
+                                   uint32_t primitive);
+
 /* Returns the 'primitives' of 'config' under the names of their histories: a primitive in a
  * globally unique clone has one row for each of its first instances, and for each active one. */
 struct mu_removed mu_removed_list_instances(struct mu_arena *arena, const struct mu_state *state,
