@@ -81,6 +81,24 @@ node_name(const struct mu_why *why, uint32_t node)
     return why->snapshot->status->nodes[node].name;
 }
 
+/* Returns the instance that blocks 'instance' by being active twice: itself, or another member of
+ * its group. Returns null if there is none. */
+static const struct mu_plan_instance *
+duplicate_find(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *all = why->plan->instances;
+    const uint32_t parent = all[instance].parent;
+
+    if (all[instance].active_count > 1) {
+        return &all[instance];
+    }
+    return parent != MU_PLAN_NONE && !all[instance].is_failed &&
+                   why->snapshot->config->resources[all[parent].config].kind == MU_RESOURCE_GROUP
+               ? MU_FIND(one, all, why->plan->instances_count,
+                         one->parent == parent && one->is_blocked && one->active_count > 1)
+               : NULL;
+}
+
 /* A failure that nothing more may be done about, or too many that are active.
  */
 static const char *
@@ -91,6 +109,7 @@ block_text(const struct mu_why *why, uint32_t instance)
                        !why->plan->lacks_fence_device;
     const struct mu_status_op *op =
         mu_why_failure(why, instance, about->current);
+    const struct mu_plan_instance *duplicate = duplicate_find(why, instance);
 
     if (op && op->task == MU_OP_TASK_STOP && !has_fencing) {
         return mu_text_make(
@@ -110,11 +129,9 @@ block_text(const struct mu_why *why, uint32_t instance)
                                 node->name);
         }
     }
-    if (about->active_count > 1) {
-        return mu_text_make(why->arena,
-                            "it is active on %u nodes and multiple-active is "
-                            "block",
-                            about->active_count);
+    if (duplicate) {
+        return mu_text_make(why->arena, "%s is active on %u nodes and multiple-active is block",
+                            duplicate == about ? "it" : duplicate->id, duplicate->active_count);
     }
     return mu_text_make(
         why->arena, "%s, and on-fail is block",
@@ -198,6 +215,13 @@ is_left_alone(const struct mu_plan_instance *about)
     return !about->is_managed || about->choice == MU_CHOICE_LEFT;
 }
 
+/* Commands take no instance number. */
+static const char *
+configured_id(const struct mu_why *why, const char *instance)
+{
+    return mu_arena_strndup(why->arena, instance, strcspn(instance, ":"));
+}
+
 struct mu_why_remedies
 mu_why_release(const struct mu_why *why, uint32_t instance)
 {
@@ -205,6 +229,9 @@ mu_why_release(const struct mu_why *why, uint32_t instance)
     const char *node =
         about->current == MU_PLAN_NONE ? NULL : node_name(why, about->current);
     const char *bundle = mu_why_bundle_find_id(why, instance);
+    const char *id = bundle ? bundle : configured_id(why, about->id);
+    const struct mu_plan_instance *duplicate =
+        about->is_blocked ? duplicate_find(why, instance) : NULL;
 
     if (lacks_fence_device(why, about)) {
         return (struct mu_why_remedies){
@@ -213,11 +240,10 @@ mu_why_release(const struct mu_why *why, uint32_t instance)
             .count = 2};
     }
     /* A cleanup ignores an instance that has not failed. */
-    if (about->is_blocked && about->active_count > 1 &&
-        !mu_why_failure(why, instance, about->current)) {
+    if (duplicate) {
         return mu_why_single(mu_text_make(
-            why->arena, "stop it manually on all nodes but one, then: muster resource refresh %s",
-            about->id));
+            why->arena, "stop %s manually on all nodes but one, then: muster resource refresh %s",
+            duplicate->id, configured_id(why, duplicate->id)));
     }
     if (node && about->is_blocked) {
         return mu_why_cleanup(why, about->id, node);
@@ -229,15 +255,13 @@ mu_why_release(const struct mu_why *why, uint32_t instance)
         return mu_why_single(
             why->snapshot->config->options.maintenance_mode
                 ? "muster maintenance off"
-                : mu_text_make(why->arena, "muster maintenance off %s",
-                               bundle ? bundle : about->id));
+                : mu_text_make(why->arena, "muster maintenance off %s", id));
     }
     if (about->is_removed ||
         (node && why->snapshot->status->nodes[about->current].is_held)) {
         return mu_why_single(NULL);
     }
-    return mu_why_single(
-        mu_text_make(why->arena, "muster resource manage %s", bundle ? bundle : about->id));
+    return mu_why_single(mu_text_make(why->arena, "muster resource manage %s", id));
 }
 
 /* Returns a score as people write it. */
