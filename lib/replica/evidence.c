@@ -166,7 +166,7 @@ mu_evidence_is_confirmed_active(const struct mu_state *state, const struct mu_st
 {
     return last && mu_evidence_get_activity(state, last) == MU_HOLD_YES &&
            !mu_evidence_is_failure(last) && !mu_evidence_is_presumed(state, last) &&
-           !mu_hidden_is_unverified(state, last) && !*last->migrate_target;
+           !mu_hidden_is_unverified(state, last) && !is_op(last, "migrate_to");
 }
 
 bool

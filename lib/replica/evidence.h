@@ -39,7 +39,7 @@ void mu_evidence_mark_presumed(struct mu_state *state, struct mu_state_history *
 bool mu_evidence_is_presumed(const struct mu_state *state, const struct mu_state_history *row);
 
 /* Returns whether an agent has reported the resource of 'last' (null: no record) as running, and
- * no live migration is involved. */
+ * it has not begun to migrate away. */
 bool mu_evidence_is_confirmed_active(const struct mu_state *state,
                                      const struct mu_state_history *last);
 

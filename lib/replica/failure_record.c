@@ -883,7 +883,9 @@ mu_failure_record_on_stop(struct mu_apply *apply, uint32_t node_id, const char *
     if (is_enabled(state) && node && stays_stopped_if_duplicated(state, resource) &&
         is_confirmed_on(state, node, resource) &&
         MU_ANY(other, state->nodes, state->nodes_count,
-               other != node && is_confirmed_on(state, other, resource))) {
+               other != node && is_confirmed_on(state, other, resource)) &&
+        MU_ALL(one, state->nodes, state->nodes_count,
+               mark_find(one, MU_MARK_DUPLICATE, resource).count == 0)) {
         mark_write(apply, node,
                    &(struct mu_failure_mark){.kind = MU_MARK_DUPLICATE,
                                              .resource = resource,

@@ -814,9 +814,10 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
                         instance->resource);
 }
 
-/* A fail count can outlive the record of its failure, as after a change of the agent. */
+/* Returns whether 'instance' stays stopped with a reason of that 'kind' against it. */
 static bool
-is_banned_until_cleanup(const struct report *report, const struct mu_tree_item *instance)
+is_banned_by(const struct report *report, const struct mu_tree_item *instance,
+             enum mu_reason_kind kind)
 {
     const struct mu_plan *plan = report->sight->plan;
     const struct mu_plan_placement *after = instance->after;
@@ -829,8 +830,8 @@ is_banned_until_cleanup(const struct report *report, const struct mu_tree_item *
     for (uint32_t from = after->index; from != MU_PLAN_NONE; from = plan->instances[from].parent) {
         for (uint32_t at = plan->instances[from].reason_first; at < plan->reasons_count;
              at = plan->reasons[at].next) {
-            if (plan->reasons[at].kind == MU_REASON_MULTIPLE_ACTIVE ||
-                (plan->reasons[at].kind == MU_REASON_THRESHOLD &&
+            if (plan->reasons[at].kind == kind &&
+                (kind != MU_REASON_THRESHOLD ||
                  plan->instances[plan->reasons[at].other].config == after->primitive)) {
                 return true;
             }
@@ -870,7 +871,9 @@ remedies_of(const struct report *report, const struct mu_tree_item *instance)
         return (struct mu_remedies){
             .command = mu_text_make(report->arena, "muster resource refresh %s", instance->id)};
     }
-    if (instance->is_blocked || is_banned_until_cleanup(report, instance)) {
+    /* A fail count can outlive the record of its failure, as after a change of the agent. */
+    if (instance->is_blocked || is_banned_by(report, instance, MU_REASON_THRESHOLD) ||
+        is_banned_by(report, instance, MU_REASON_MULTIPLE_ACTIVE)) {
         return (struct mu_remedies){.action = "cleanup",
                                                .command = cleanup_command(report, instance)};
     }
@@ -887,7 +890,8 @@ add_unplaced(struct report *report)
     for (uint32_t i = 0; i < report->tree->instances_count; i++) {
         const struct mu_tree_item *one = report->tree->instances[i];
 
-        if ((!one->is_blocked && !one->is_duplicated && is_excused(one)) ||
+        if ((!one->is_blocked && !one->is_duplicated && is_excused(one) &&
+             (one->is_disabled || !is_banned_by(report, one, MU_REASON_MULTIPLE_ACTIVE))) ||
             is_blocked_by_duplicate(one) ||
             mu_history_index_find(&report->histories, one->resource).has_failed) {
             continue;

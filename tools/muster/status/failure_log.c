@@ -102,7 +102,7 @@ node_marks_add(struct mu_arena *arena, mu_failures *failures, const struct mu_co
     uint32_t cursor = 0;
 
     while (mu_failure_mark_next(node->attributes, node->attributes_count, &cursor, &mark)) {
-        if (!has_operation(failures, mark.resource, node->name)) {
+        if (mark.kind != MU_MARK_DUPLICATE && !has_operation(failures, mark.resource, node->name)) {
             mu_failure_log_add(arena, failures, config,
                                (struct mu_failure){.resource = mark.resource,
                                                    .node = node->name,
