@@ -181,8 +181,9 @@ class PostgreSQL(Server):
     def repair(self, node: str, primary: str) -> bool:
         if not self.lab.files(node, self.LOCK):
             return False
-        self.lab.run(node, "sh", "-c", f"rm -r {pgsql.DATA}; {pgsql.COPY} rm {self.LOCK}",
-                     "copy", primary)
+        # The cluster retries the start meanwhile, and the agent's stop hangs if the data is missing.
+        swap = f"mv {pgsql.DATA} {pgsql.DATA}.old; mv {pgsql.DATA}.new {pgsql.DATA}; rm -r {pgsql.DATA}.old"
+        self.lab.run(node, "sh", "-c", f"{pgsql.COPY} {swap}; rm {self.LOCK}", "copy", primary, ".new")
         return True
 
 

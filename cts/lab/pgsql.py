@@ -33,9 +33,10 @@ echo 'host all,replication all 10.77.0.0/24 trust' >>{DATA}/pg_hba.conf
 as {PROGRAMS}/pg_ctl -D {DATA} -l /dev/null -w start >/dev/null
 as psql -qc 'create table written (number int primary key)'
 """
+# The arguments are the source node, and an optional suffix for the directory.
 COPY = f"""set -e; cd /
 install -d -o postgres -m 700 /var/lib/pgsql
-runuser -u postgres -- {PROGRAMS}/pg_basebackup -N -h "$1" -D {DATA} -c fast
+runuser -u postgres -- {PROGRAMS}/pg_basebackup -N -h "$1" -D {DATA}$2 -c fast
 """
 # The default psql is a Perl wrapper, which costs more than the queries of a monitor.
 CONFIGURATION = f"""\
