@@ -518,6 +518,11 @@ mu_recurring_delete_history(struct mu_sched *sched,
                            is_required);
     mu_explain_set_cause(sched, action,
                      "its operation history is no longer needed");
+    /* The orderings cover all nodes. One pair for each node would cost the cube of their number. */
+    if (resource->delete_order_flags & flags) {
+        return;
+    }
+    resource->delete_order_flags |= flags;
     mu_order_ends(sched, mu_order_end(resource, MU_VERB_STOP),
                   mu_order_end(resource, MU_VERB_DELETE), flags);
     mu_order_ends(sched, mu_order_end(resource, MU_VERB_DELETE),

@@ -405,6 +405,7 @@ struct mu_sched_resource {
     bool is_target_stopped;
     bool may_not_migrate; /* A migration of it went wrong. */
     bool is_presumed;     /* On some node, no agent has confirmed that it is active. */
+    uint32_t delete_order_flags; /* Of the orderings that the deletion of its history has. */
     bool is_unwelcome;  /* It must leave its node, whatever the others do. */
     bool is_half_moved; /* By a live migration: it does no work, and no start
                            must find it. */
