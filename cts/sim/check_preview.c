@@ -5,7 +5,8 @@
  * state, and compared with what the agents are asked to do until the cluster is idle again.
  *
  * What the preview lists as possible is accepted only if its cause has occurred: an agent has
- * changed a promotion score, a plan was replaced before its end, or a timer or a retry was due.
+ * changed a promotion score, a plan was replaced before its end, a timer or a retry was due, or an
+ * instance was only presumed to be active.
  * Only fencings must match if an agent is missing, if a timer has changed one of the plans, or if
  * the monitor of an instance that the change does not touch reports a new promotion score. */
 
@@ -34,6 +35,7 @@ struct entry {
     int32_t previewed;
     int32_t certain;     /* Of those that were previewed. */
     int32_t conditional; /* Of the certain ones: a new score can prevent them. */
+    int32_t probed;      /* Of the others: a probe decides, also without a race. */
     int32_t observed;
 };
 
@@ -221,6 +223,7 @@ record_entry(struct mu_sim *sim, const char *kind, const struct mu_disruption *o
 
     entry->previewed++;
     entry->certain += one->is_possible || is_forgotten_and_inactive(sim, one) ? 0 : 1;
+    entry->probed += one->needs_probe ? 1 : 0;
     entry->conditional += one->condition == MU_DISRUPTION_IF_SAME_SCORES ? 1 : 0;
     mu_sim_story_tell(sim, 0, "preview: %s%s", one->is_possible ? "possibly " : "", entry->text);
 }
@@ -403,7 +406,8 @@ static bool
 is_violated(const struct mu_check_preview *self, const struct entry *entry)
 {
     if (!self->has_race && !self->has_new_score) {
-        return entry->observed != entry->previewed;
+        return entry->observed > entry->previewed ||
+               entry->observed < entry->previewed - entry->probed;
     }
     return entry->observed < entry->certain - (self->has_new_score ? entry->conditional : 0) ||
            (entry->observed > entry->previewed && !is_possible(self, entry));

@@ -172,7 +172,8 @@ struct mu_status_node {
                               null: another one is tried first. */
     bool is_reconnect_delayed; /* Its connection has just failed: it is not started yet. */
     bool is_orphaned; /* Its connection was removed, but can start in order to empty the node. */
-    bool is_overdue;  /* Its connection cannot wait: it would be fenced, or needs a probe. */
+    bool is_overdue;  /* Its connection cannot wait: it would be fenced, or needs a probe. Of an
+                         unclean node: a connection would end that state. */
     const struct mu_pair *attributes; /* Transient ones, sorted by name;
                                   fail counts are among them under the names
                                   fail-count-RSC#OP_MS, last-failure-... */

@@ -262,6 +262,19 @@ has_fencing(const mu_disruptions *list, const char *node)
                       strcmp(one->node, node) == 0);
 }
 
+/* The executor probes an instance that no agent has confirmed, before it stops it. */
+static bool
+is_stop_of_presumed(const struct mu_plan_step *step, const struct mu_action *action)
+{
+    const struct mu_status_node *node = &step->snapshot->status->nodes[action->node];
+    const struct mu_status_resource *history =
+        action->task == MU_TASK_STOP ? MU_FIND(one, node->resources, node->resources_count,
+                                               mu_text_equal(one->id, action->op.resource))
+                                     : NULL;
+
+    return history && MU_ANY(op, history->ops, history->ops_count, op->is_presumed);
+}
+
 static void
 add_disruptions(struct mu_arena *arena, const struct races *races, const struct mu_plan_step *step,
                 mu_disruptions *list)
@@ -289,7 +302,9 @@ add_disruptions(struct mu_arena *arena, const struct races *races, const struct 
         if (one.kind != MU_DISRUPTION_FENCE) {
             one.resource = action->op.resource;
             one.primitive = action->primitive;
-            one.is_possible = !mu_race_is_certain(&races->same_scores, step, action);
+            one.needs_probe = is_stop_of_presumed(step, action);
+            one.is_possible =
+                one.needs_probe || !mu_race_is_certain(&races->same_scores, step, action);
             if (!one.is_possible && !mu_race_is_certain(&races->any_scores, step, action)) {
                 one.condition = MU_DISRUPTION_IF_SAME_SCORES;
             }

@@ -35,7 +35,8 @@ enum mu_disruption_condition {
 struct mu_disruption {
     enum mu_disruption_kind kind;
     enum mu_disruption_condition condition;
-    bool is_possible;     /* It depends on a race (race.h), or on whether the node answers. */
+    bool is_possible;     /* It depends on a race (race.h), a probe, or whether the node answers. */
+    bool needs_probe;     /* A stop that runs only if a probe finds the instance. */
     const char *node;     /* Null if it is possible on any node, also repeatedly. */
     const char *resource; /* The history ID; null for a fencing. */
     uint32_t primitive;   /* An index into the resources of 'after', or MU_CONFIG_NONE. */
