@@ -514,6 +514,30 @@ START_TEST(groups_that_cannot_be_placed_for_one_reason_are_one_problem)
 }
 END_TEST
 
+static void
+add_blocked_member(json_t *status, const char *id, json_t *nodes, const char *command)
+{
+    json_array_append_new(json_object_get(status, "resources"),
+                          json_pack("{s:s, s:s, s:s, s:s, s:o, s:b}", "id", id, "parent", "g", "kind",
+                                    "primitive", "state", "started", "nodes", nodes, "blocked", 1));
+    json_array_append_new(json_object_get(status, "problems"),
+                          json_pack("{s:s, s:s, s:s, s:s+, s:s}", "code", "resource", "severity",
+                                    "error", "what", id, "text", "blocked: ", id, "clear", command));
+}
+
+START_TEST(a_duplicate_explains_the_members_that_its_remedy_releases)
+{
+    json_auto_t *status =
+        json_pack("{s:[], s:[{s:s, s:s}]}", "problems", "resources", "id", "g", "kind", "group");
+
+    add_blocked_member(status, "a", json_pack("[s]", "n1"), "muster resource refresh b");
+    add_blocked_member(status, "b", json_pack("[s, s]", "n1", "n2"), "muster resource refresh b");
+    add_blocked_member(status, "c", json_pack("[s]", "n1"), "muster resource cleanup c");
+    ck_assert_ptr_nonnull(strstr(heading_of(status), "2 problems"));
+    ck_assert_ptr_nonnull(strstr(text_of(status), "affected: a\n"));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -547,6 +571,7 @@ main(void)
     tcase_add_test(tcase, a_quorum_device_warning_explains_no_stopped_resource);
     tcase_add_loop_test(tcase, a_failed_member_explains_the_members_that_need_it, 0, 2);
     tcase_add_test(tcase, groups_that_cannot_be_placed_for_one_reason_are_one_problem);
+    tcase_add_test(tcase, a_duplicate_explains_the_members_that_its_remedy_releases);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

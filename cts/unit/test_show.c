@@ -1723,6 +1723,28 @@ START_TEST(an_instance_beyond_clone_max_is_shown_until_it_has_stopped)
 }
 END_TEST
 
+START_TEST(every_member_that_a_duplicate_blocks_is_a_problem)
+{
+    json_auto_t *answer = NULL;
+
+    configure("<group id='g'>" DUMMY("a") DUMMY("b") "</group>", NO_FENCING "<constraints/>");
+    place("a", NULL, 0, 0, NULL);
+    place("b", NULL, 0, 0, NULL);
+    place("b", NULL, 1, 1, NULL);
+    before[2].index = after[2].index = 1;
+    for (size_t i = 0; i < 3; i++) {
+        before[i].is_blocked = true;
+        before[i].is_managed = false;
+        before[i].is_duplicated = i > 0;
+    }
+    answer = mu_show_status(&sight, &arena);
+    ck_assert_str_eq(text_of(find(json_object_get(answer, "problems"), "what", "a"), "clear"),
+                     "muster resource refresh b");
+    ck_assert_str_eq(text_of(find(json_object_get(answer, "problems"), "what", "b"), "clear"),
+                     "muster resource refresh b");
+}
+END_TEST
+
 #define BAN(id) "<rsc_location id='no-" id "' rsc='" id "' node='node1' score='-INFINITY'/>"
 
 static const struct {
@@ -1845,6 +1867,7 @@ main(void)
     tcase_add_test(tcase, without_fencing_no_work_waits_for_proof);
     tcase_add_test(tcase, a_resource_on_two_nodes_is_a_problem);
     tcase_add_test(tcase, an_unmanaged_instance_beyond_clone_max_is_a_problem);
+    tcase_add_test(tcase, every_member_that_a_duplicate_blocks_is_a_problem);
     tcase_add_test(tcase, without_a_configuration_the_nodes_are_shown);
     tcase_add_test(tcase, without_a_configuration_tickets_are_shown);
     tcase_add_loop_test(tcase, broken_utf8_is_replaced_byte_by_byte, 0, 9);

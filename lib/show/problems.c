@@ -852,33 +852,45 @@ cleanup_command(const struct report *report, const struct mu_tree_item *instance
                         block ? mu_state_find_node(state, block->node_id)->name : "");
 }
 
-/* With multiple-active=block, the problem of one member stands for its whole group. */
-static bool
-is_blocked_by_duplicate(const struct mu_tree_item *instance)
+/* Returns the duplicate that only a user can stop: 'instance' itself, or the member that blocks
+ * its whole group with multiple-active=block. Returns null if there is none. */
+static const struct mu_tree_item *
+find_lasting_duplicate(const struct mu_tree_item *instance)
 {
     const struct mu_tree_item *group = instance->parent;
 
-    return instance->is_blocked && !instance->is_duplicated && group &&
-           group->kind == MU_RESOURCE_GROUP &&
-           MU_ANY(member, group->children.items, group->children.count, (*member)->is_duplicated);
+    if (instance->is_duplicated) {
+        return instance->is_managed ? NULL : instance;
+    }
+    if (!instance->is_blocked || instance->is_failed || !group ||
+        group->kind != MU_RESOURCE_GROUP) {
+        return NULL;
+    }
+    for (size_t i = 0; i < group->children.count; i++) {
+        if (group->children.items[i]->is_duplicated && group->children.items[i]->is_blocked) {
+            return group->children.items[i];
+        }
+    }
+    return NULL;
 }
 
-/* Only a probe finds that a duplicate has been stopped manually. */
 static struct mu_remedies
 remedies_of(const struct report *report, const struct mu_tree_item *instance)
 {
-    if (instance->is_duplicated && !instance->is_managed) {
+    const struct mu_tree_item *duplicate = find_lasting_duplicate(instance);
+
+    /* Only a probe finds that a duplicate has been stopped manually. */
+    if (duplicate) {
         return (struct mu_remedies){
-            .command = mu_text_make(report->arena, "muster resource refresh %s", instance->id)};
+            .command = mu_text_make(report->arena, "muster resource refresh %s", duplicate->id)};
     }
     /* A fail count can outlive the record of its failure, as after a change of the agent. */
     if (instance->is_blocked || is_banned_by(report, instance, MU_REASON_THRESHOLD) ||
         is_banned_by(report, instance, MU_REASON_MULTIPLE_ACTIVE)) {
         return (struct mu_remedies){.action = "cleanup",
-                                               .command = cleanup_command(report, instance)};
+                                    .command = cleanup_command(report, instance)};
     }
-    return (struct mu_remedies){.action =
-                                               report->lacks_fencing ? "add-fence-device" : NULL};
+    return (struct mu_remedies){.action = report->lacks_fencing ? "add-fence-device" : NULL};
 }
 
 /* Instances that should be somewhere and are not going to be, and those that
@@ -892,7 +904,6 @@ add_unplaced(struct report *report)
 
         if ((!one->is_blocked && !one->is_duplicated && is_excused(one) &&
              (one->is_disabled || !is_banned_by(report, one, MU_REASON_MULTIPLE_ACTIVE))) ||
-            is_blocked_by_duplicate(one) ||
             mu_history_index_find(&report->histories, one->resource).has_failed) {
             continue;
         }

@@ -28,6 +28,7 @@ struct resource {
     size_t stopped_count;    /* Of a clone: the instances that lack a node. */
     struct problem *error;   /* The first that is about this resource and no consequence. */
     struct problem *blocker; /* Of a group: the error that keeps the next member stopped. */
+    struct problem *doubled; /* Of a group: the error of a member that is blocked on two nodes. */
 };
 
 struct grouping {
@@ -438,7 +439,6 @@ group_later_members(const struct grouping *grouping)
     struct mu_index firsts;
 
     mu_index_init(&firsts, grouping->arena);
-    find_resource_errors(grouping);
     for (size_t i = 0; i < grouping->resources_count; i++) {
         const struct resource *one = &grouping->resources[i];
         struct problem *blocker = one->parent && mu_field_is_true(one->json, "needs_member")
@@ -454,6 +454,38 @@ group_later_members(const struct grouping *grouping)
         }
         if (one->parent) {
             one->parent->blocker = blocker;
+        }
+    }
+}
+
+static bool
+is_blocked_member(const struct resource *resource)
+{
+    return resource->error && resource->parent && mu_field_is_true(resource->json, "blocked") &&
+           mu_field_text_equals(resource->parent->json, "kind", "group");
+}
+
+/* With multiple-active=block, one member blocks its whole group, and its remedy releases all. */
+static void
+group_blocked_members(const struct grouping *grouping)
+{
+    for (size_t i = 0; i < grouping->resources_count; i++) {
+        const struct resource *one = &grouping->resources[i];
+
+        if (is_blocked_member(one) && !one->parent->doubled &&
+            json_array_size(json_object_get(one->json, "nodes")) > 1) {
+            one->parent->doubled = one->error;
+        }
+    }
+    for (size_t i = 0; i < grouping->resources_count; i++) {
+        const struct resource *one = &grouping->resources[i];
+        struct problem *cause = is_blocked_member(one) ? one->parent->doubled : NULL;
+        const char *command = cause ? mu_field_text(cause->json, "clear") : NULL;
+
+        if (command && cause != one->error &&
+            mu_field_text_equals(one->error->json, "clear", command)) {
+            *mu_vec_add(grouping->arena, &cause->affected) = mu_field_text(one->json, "id");
+            one->error->is_consequence = true;
         }
     }
 }
@@ -495,7 +527,7 @@ might_have_cause(const json_t *status)
     }
     mu_field_foreach(one, status, "resources")
     {
-        if (mu_field_is_true(one, "needs_member")) {
+        if (mu_field_is_true(one, "needs_member") || mu_field_is_true(one, "blocked")) {
             return true;
         }
     }
@@ -527,7 +559,9 @@ mu_status_cause_group(const json_t *status, struct mu_arena *arena)
     index_resources(&grouping);
     find_affected(&grouping);
     group_resource_problems(&grouping);
+    find_resource_errors(&grouping);
     group_later_members(&grouping);
+    group_blocked_members(&grouping);
     mu_field_set(grouping.status, "problems", list_remaining_problems(&grouping));
     return grouping.status;
 }

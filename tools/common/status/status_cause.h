@@ -6,10 +6,10 @@
  * display.
  *
  * A cause is a node that is unclean or offline, the lack of quorum, or a group member that stays
- * stopped. Its consequences leave "problems", and these fields are added:
+ * stopped or blocks its group. Its consequences leave "problems", and these fields are added:
  *
  *   "details"    of a cause: further lines, such as the error of the fence device
- *   "affected"   of a cause: one line that names the top-level resources, or the later group
+ *   "affected"   of a cause: one line that names the top-level resources, or the other group
  *                members, that it affects
  *   "explained"  of a node: its problem reports its fencing;
  *                of a clone instance: a cause accounts for its state
