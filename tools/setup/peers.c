@@ -15,7 +15,7 @@
 
 enum {
     STOP_MS = 30 * 60 * 1000,
-    COROSYNC_EXIT_MS = 30 * 1000,
+    COROSYNC_EXIT_MS = 90 * 1000, /* As long as systemd waits for a service. */
     SSH_MS = STOP_MS,
     SSH_FAILED = 255, /* The exit status of ssh itself. */
     OUTPUT_SIZE_MAX = 16384,
@@ -117,7 +117,7 @@ mu_setup_peers_has_corosync(struct mu_tool *tool)
 bool
 mu_setup_peers_wait_corosync_exited(struct mu_tool *tool)
 {
-    int64_t end_ms = mu_tool_now_ms() + COROSYNC_EXIT_MS;
+    int64_t end_ms = mu_tool_now_ms() + mu_tool_timeout_ms(tool, COROSYNC_EXIT_MS);
 
     while (mu_setup_peers_has_corosync(tool)) {
         if (mu_setup_machine_is_interrupted() || mu_tool_now_ms() > end_ms) {
