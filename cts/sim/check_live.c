@@ -319,13 +319,6 @@ is_at_batch_limit(const struct mu_sim *sim)
     return limit > 0 && state->pending_ops_count >= (uint32_t)limit;
 }
 
-/* With batch-limit=1, an operation on every node takes as long as the sum of their times. */
-static int64_t
-get_limited_max_us(const struct mu_sim *sim)
-{
-    return sim->options.bound_us * (1 + sim->options.remotes_count / 100);
-}
-
 /* One node may have to work through the jobs of all: no part hangs while others
  * succeed. Agents that may only run one after the other need the sum of their times. */
 static int64_t
@@ -397,7 +390,7 @@ on_look(struct mu_sim *sim, const struct mu_sim_event *event)
         }
     } else {
         sim->checks.well_us = 0;
-        if (sim->checks.limited_us < get_limited_max_us(sim) && is_at_batch_limit(sim)) {
+        if (sim->checks.limited_us < sim->options.bound_us && is_at_batch_limit(sim)) {
             sim->checks.limited_us += LOOK_US;
         }
         for (uint32_t node = 1; node <= sim->options.nodes_count; node++) {

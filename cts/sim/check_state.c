@@ -110,7 +110,8 @@ compare_digest(struct mu_sim *sim, uint32_t node, const struct mu_state *state)
     }
     *slot =
         (struct mu_check_digest){.key = key, .node = node, .digest = digest};
-    if (sim->story.file) {
+    /* With 1,000 nodes, the copies would exhaust the arena. */
+    if (sim->story.file && !mu_sim_has(&sim->options, MU_SIM_THOUSAND)) {
         struct mu_span bytes = mu_state_encode(state, &sim->checks.scratch);
 
         slot->bytes.size = bytes.size;

@@ -130,7 +130,10 @@ write_options(struct mu_sim *sim, struct mu_text_buffer *text)
         write_option(text, "concurrent-fencing", "false");
     }
     if (wishes->batch_limit) {
-        write_number(text, "batch-limit", wishes->batch_limit);
+        /* The limit grows with the cluster. One at a time, the probes of 1,000 nodes take hours. */
+        write_number(text, "batch-limit",
+                     wishes->batch_limit *
+                         (mu_sim_has(&sim->options, MU_SIM_THOUSAND) ? MU_SIM_REMOTE_LARGE / 10 : 1));
     }
     if (sim->configs.has_locks) {
         write_option(text, "shutdown-lock", "true");
