@@ -957,28 +957,9 @@ can_be_probed(const struct mu_history *history)
                                                                    .now_ms = sched->now_ms});
 }
 
-static bool
-has_active_record_elsewhere(const struct mu_history *history)
-{
-    for (uint32_t i = 0; i < history->sched->nodes_count; i++) {
-        const struct mu_sched_node *node = &history->sched->nodes[i];
-        const struct mu_status_resource *known = mu_history_find(node->status, history->known->id);
-        int32_t start = -1;
-        int32_t stop = -1;
-
-        if (known && i != history->node && node->is_online) {
-            mu_history_active_range(known, &start, &stop);
-        }
-        if (start > stop && !known->ops[start].is_presumed) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Pacemaker forgets a failed action when it expires, and relies on a probe. Where no probe follows,
  * the resource might still be active, so it is stopped. But a failed probe is no reason to restart
- * the instance on another node, so its record is then deleted as by a cleanup. */
+ * an instance on another node, so it gets only the stop that follows a broken migration. */
 static void
 expired_action_replay(struct mu_history *history)
 {
@@ -996,11 +977,11 @@ expired_action_replay(struct mu_history *history)
     } else if (op->rc == MU_RC_FAILED_PROMOTED) {
         resource->role = MU_ROLE_PROMOTED;
         failure_note(history, MU_ANSWER_RESTART);
-    } else if (op_is_probe(op) && !resource->is_removed && resource->is_unique &&
-               has_active_record_elsewhere(history)) {
-        mu_explain_set_cause(
-            sched, mu_action_get(sched, resource, mu_key(MU_VERB_DELETE), history->node, true),
-            "its failed probe has expired (failure-timeout)");
+    } else if (op_is_probe(op) && !resource->is_removed && resource->is_unique) {
+        resource->role = MU_ROLE_STOPPED;
+        dangling_add(history);
+        mu_explain_set_cause(sched, mu_action_of(sched, resource, MU_VERB_STOP, history->node, true),
+                             "its probe has failed there, and cannot be repeated");
     } else {
         failure_note(history, MU_ANSWER_RESTART);
     }
