@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "replica/hidden_saved.h"
 
-#include <limits.h>
 #include <string.h>
 
 #include "base/array.h"
+#include "base/bloom.h"
 #include "base/text.h"
 #include "model/discovery.h"
 #include "model/params.h"
@@ -20,9 +20,6 @@
 enum { ENTRY_SIZE = 6 * sizeof(uint64_t) };
 
 enum { RANKS_COUNT = 4 };
-
-/* With these, a filter matches about one other name in a thousand. */
-enum { FILTER_NAME_SIZE = 8, FILTER_HASHES_COUNT = 2 };
 
 typedef MU_VEC(struct mu_hidden_saved_instance) instance_list;
 
@@ -134,43 +131,23 @@ instances_list(const struct mu_state *state, struct mu_arena *arena)
     return all;
 }
 
-/* Returns whether the name and the configuration suffice to restore 'instance' on 'node'. */
+/* Returns whether a filter can stand for 'instance': its name and the configuration suffice to
+ * restore it. A false match of an unwanted one would repeat the probe that a user has forbidden. */
 static bool
-fits_filter(const struct mu_state *state, const struct mu_state_node *node,
-            const struct mu_hidden_saved_instance *instance, struct mu_arena *scratch)
+fits_filter(const struct mu_state *state, const struct mu_hidden_saved_instance *instance,
+            bool may_be_unwanted, struct mu_arena *scratch)
 {
-    return instance->node_id == node->id &&
+    return mu_state_is_voter(mu_state_find_node(state, instance->node_id)) &&
            !mu_evidence_is_other_agent(state->config, instance->resource, &instance->agent) &&
-           !is_unwanted(state, node->id, instance->resource, scratch);
-}
-
-/* Returns the position of one of the bits of 'resource' in a filter of 'size' bytes. */
-static size_t
-filter_locate(const char *resource, size_t size, unsigned hash)
-{
-    const struct mu_digest digest = mu_digest_of(resource, strlen(resource));
-
-    return (size_t)((hash == 0 ? digest.low : digest.high) % (size * CHAR_BIT));
-}
-
-static bool
-filter_has(struct mu_span bits, const char *resource)
-{
-    for (unsigned hash = 0; hash < FILTER_HASHES_COUNT; hash++) {
-        const size_t at = filter_locate(resource, bits.size, hash);
-
-        if ((bits.data[at / CHAR_BIT] & (1U << (at % CHAR_BIT))) == 0) {
-            return false;
-        }
-    }
-    return true;
+           !mu_hidden_has_former_name(state, instance->resource) &&
+           (may_be_unwanted || !is_unwanted(state, instance->node_id, instance->resource, scratch));
 }
 
 /* Moves the instances of 'node' that fit a filter out of 'all'. The result is empty if none does.
  */
 static struct mu_span
 filter_make(const struct mu_state *state, const struct mu_state_node *node, instance_list *all,
-            size_t size_max, struct mu_arena *arena)
+            bool has_unwanted, size_t size_max, struct mu_arena *arena)
 {
     MU_VEC(const char *) names = {0};
     unsigned char *bits;
@@ -178,21 +155,19 @@ filter_make(const struct mu_state *state, const struct mu_state_node *node, inst
     size_t size;
 
     for (size_t i = 0; i < all->count; i++) {
-        if (fits_filter(state, node, &all->items[i], arena)) {
+        if (all->items[i].node_id == node->id &&
+            fits_filter(state, &all->items[i], has_unwanted, arena)) {
             *mu_vec_add(arena, &names) = all->items[i].resource;
         } else {
             all->items[count++] = all->items[i];
         }
     }
     all->count = count;
-    size = names.count * FILTER_NAME_SIZE < size_max ? names.count * FILTER_NAME_SIZE : size_max;
+    size = names.count * MU_BLOOM_NAME_SIZE;
+    size = size < size_max ? size : size_max;
     bits = mu_arena_new(arena, unsigned char, size + 1);
     for (size_t i = 0; i < names.count; i++) {
-        for (unsigned hash = 0; hash < FILTER_HASHES_COUNT; hash++) {
-            const size_t at = filter_locate(names.items[i], size, hash);
-
-            bits[at / CHAR_BIT] |= (unsigned char)(1U << (at % CHAR_BIT));
-        }
+        mu_bloom_add(bits, size, names.items[i]);
     }
     return (struct mu_span){bits, size};
 }
@@ -205,6 +180,7 @@ filters_add(const struct mu_state *state, instance_list *all, struct mu_hidden_s
 {
     const uint32_t voters_count = mu_state_count_voters(state);
     size_t size = 0;
+    size_t listed_size = 0;
 
     for (size_t i = 0; i < all->count; i++) {
         size += instance_size(&all->items[i]);
@@ -212,14 +188,19 @@ filters_add(const struct mu_state *state, instance_list *all, struct mu_hidden_s
     if (size <= size_max) {
         return 0;
     }
+    for (size_t i = 0; i < all->count; i++) {
+        listed_size +=
+            fits_filter(state, &all->items[i], false, arena) ? 0 : instance_size(&all->items[i]);
+    }
+    saved->has_unwanted_in_filters = listed_size > size_max / 2;
     size = 0;
     saved->filters = mu_arena_new(arena, struct mu_hidden_saved_filter, voters_count + 1);
     for (uint32_t i = 0; i < state->nodes_count && size < size_max; i++) {
         const struct mu_state_node *node = &state->nodes[i];
         const struct mu_span bits =
-            mu_state_is_voter(node)
-                ? filter_make(state, node, all, size_max / 2 / voters_count + 1, arena)
-                : (struct mu_span){0};
+            mu_state_is_voter(node) ? filter_make(state, node, all, saved->has_unwanted_in_filters,
+                                                  size_max / 2 / voters_count + 1, arena)
+                                    : (struct mu_span){0};
 
         if (bits.size > 0) {
             saved->filters[saved->filters_count++] =
@@ -334,6 +315,9 @@ mu_hidden_saved_visit(struct mu_archive *archive, struct mu_hidden_saved *saved)
         return;
     }
     MU_ARCHIVE_LIST(archive, saved->filters, saved->filters_count, filter_visit);
+    if (mu_archive_more(archive, saved->has_unwanted_in_filters)) {
+        mu_archive_bool(archive, &saved->has_unwanted_in_filters);
+    }
 }
 
 /* Users forbid a probe because it fails on a freshly booted node. If that boot cannot be ruled out,
@@ -379,12 +363,13 @@ instance_restore(struct mu_state *state, const struct mu_hidden_saved_instance *
 /* Restores the instance 'resource' of 'primitive' if 'filter' has it. Its probe finds its role. */
 static void
 filtered_restore(struct mu_state *state, const struct mu_hidden_saved_filter *filter,
-                 uint32_t primitive, const char *resource, struct mu_arena *scratch)
+                 bool has_unwanted, uint32_t primitive, const char *resource,
+                 struct mu_arena *scratch)
 {
     const struct mu_config_resource *one = &state->config->resources[primitive];
 
-    if (filter_has(filter->bits, resource) &&
-        !is_unwanted(state, filter->node_id, resource, scratch)) {
+    if (mu_bloom_has(filter->bits, resource) &&
+        (has_unwanted || !is_unwanted(state, filter->node_id, resource, scratch))) {
         instance_restore(state,
                          &(struct mu_hidden_saved_instance){
                              .node_id = filter->node_id,
@@ -401,7 +386,7 @@ filtered_restore(struct mu_state *state, const struct mu_hidden_saved_filter *fi
 
 static void
 filter_restore(struct mu_state *state, const struct mu_hidden_saved_filter *filter,
-               struct mu_arena *scratch)
+               bool has_unwanted, struct mu_arena *scratch)
 {
     const struct mu_config *config = state->config;
 
@@ -415,11 +400,11 @@ filter_restore(struct mu_state *state, const struct mu_hidden_saved_filter *filt
                                   : 0;
 
         if (count < 0) {
-            filtered_restore(state, filter, i, id, scratch);
+            filtered_restore(state, filter, has_unwanted, i, id, scratch);
         }
         for (int32_t number = 0; number < count; number++) {
-            filtered_restore(state, filter, i, mu_text_make(scratch, "%s:%d", id, (int)number),
-                             scratch);
+            filtered_restore(state, filter, has_unwanted, i,
+                             mu_text_make(scratch, "%s:%d", id, (int)number), scratch);
         }
     }
 }
@@ -435,7 +420,7 @@ mu_hidden_saved_restore_instances(struct mu_state *state, const struct mu_hidden
         instance_restore(state, &saved->instances[i], scratch);
     }
     for (uint32_t i = 0; i < saved->filters_count; i++) {
-        filter_restore(state, &saved->filters[i], scratch);
+        filter_restore(state, &saved->filters[i], saved->has_unwanted_in_filters, scratch);
     }
 }
 

@@ -11,7 +11,8 @@
  *
  * A voter can run any number of hidden instances for good. If the list cannot hold them, a Bloom
  * filter of their names takes their place. It omits none. A false match causes a probe despite
- * resource-discovery, but only on a node where the resource may run. */
+ * resource-discovery. That is a node where the resource may run, unless the list cannot even hold
+ * the instances that are about to be stopped. */
 
 #include "replica/apply.h"
 
@@ -36,6 +37,7 @@ struct mu_hidden_saved {
     uint32_t containers_count;
     struct mu_hidden_saved_filter *filters;
     uint32_t filters_count;
+    bool has_unwanted_in_filters; /* They also have instances that are banned from their node. */
 };
 
 struct mu_hidden_saved_cache {
