@@ -178,5 +178,20 @@ class Lifecycle(LabTest):
                          ["first", "second"])
 
 
+class DestroyWithFencing(LabTest):
+    def test_a_node_that_is_fenced_during_the_destroy_is_reported(self):
+        self.lab.install_agent("Gate", GATE_AGENT)
+        self.good("configure", "primitive", "power", "stonith:fence_lab")
+        self.good("configure", "primitive", "stuck", GATE, "op", "stop", "timeout=3s")
+        self.good("configure", "location", "home", "stuck", "100:", "node2")
+        self.good("configure", "property", "stonith-action=off")
+        self.settle()
+        self.lab.run("node2", "touch", "/run/gate-stuck-stop-shut")
+        done = self.tool("cluster", "destroy", "--all", "--yes")
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn('node "node2" still has its cluster files', done.stderr)
+        self.assertNotIn("node3", done.stderr)
+
+
 if __name__ == "__main__":
     run_tests()

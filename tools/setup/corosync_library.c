@@ -50,6 +50,7 @@ FORWARD(CPG, cpg_fd_get, (cpg_handle_t handle, int *fd), (handle, fd))
 FORWARD(CPG, cpg_local_get, (cpg_handle_t handle, unsigned int *local_nodeid),
         (handle, local_nodeid))
 FORWARD(CPG, cpg_join, (cpg_handle_t handle, const struct cpg_name *group), (handle, group))
+FORWARD(CPG, cpg_leave, (cpg_handle_t handle, const struct cpg_name *group), (handle, group))
 FORWARD(CPG, cpg_dispatch, (cpg_handle_t handle, cs_dispatch_flags_t dispatch_types),
         (handle, dispatch_types))
 FORWARD(CPG, cpg_mcast_joined,

@@ -18,6 +18,7 @@
 #include "tools/common/cli/result.h"
 #include "tools/common/client/live.h"
 #include "tools/setup/adopt_settings.h"
+#include "tools/setup/destroy_group.h"
 #include "tools/setup/guard.h"
 #include "tools/setup/machine.h"
 #include "tools/setup/manager.h"
@@ -32,12 +33,13 @@
 
 struct destroy {
     struct mu_setup_machine machine;
-    json_t *status;      /* Null: the daemon does not answer. */
-    const char *local;   /* This node, as the daemon calls it; or null. */
-    const char *others;  /* Other nodes whose daemon runs; "" for none. */
-    bool is_all;         /* --all */
-    bool is_after_all;   /* --after-all */
-    bool keeps_corosync; /* Other software depends on it. */
+    json_t *status;                       /* Null: the daemon does not answer. */
+    const char *local;                    /* This node, as the daemon calls it; or null. */
+    const char *others;                   /* Other nodes whose daemon runs; "" for none. */
+    bool is_all;                          /* --all */
+    bool is_after_all;                    /* --after-all */
+    bool keeps_corosync;                  /* Other software depends on it. */
+    struct mu_setup_destroy_group *group; /* While all nodes stop together; or null. */
 };
 
 /* The conditions stay, or a unit could start on its empty directories. */
@@ -98,7 +100,7 @@ plan_print(struct mu_tool *tool, const struct destroy *destroy)
     if (mu_setup_self_fencing_is_on(tool)) {
         mu_output_line("  disarm self-fencing, and stop muster-guard");
     }
-    mu_output_line("  leave the units of protected services disabled");
+    mu_output_line("  leave the systemd units of protected services, if any, disabled");
     volumes_announce();
     if (mu_setup_machine_systemctl("is-active", "muster-web")) {
         mu_output_line(
@@ -197,6 +199,10 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
     mu_result_set_changed(tool, true);
     code = mu_setup_secret_disable(tool);
     code = code ? code : mu_setup_state_stop_daemon(tool);
+    if (code && destroy->is_all && destroy->is_after_all) {
+        mu_tool_warn(tool, "the other nodes continue to destroy the cluster; when musterd has "
+                           "stopped, run \"muster cluster destroy\" on this node");
+    }
     /* The other nodes need our vote until their resources have stopped. */
     if (!code && destroy->is_after_all && !mu_setup_peers_wait_stopped(tool, &machine->conf)) {
         code = mu_tool_fail(tool, "musterd has stopped on this node, but might "
@@ -206,6 +212,7 @@ local_destroy(struct mu_tool *tool, const struct destroy *destroy)
     }
     /* Without Corosync, the other nodes would fence a node that is still armed. */
     if (!code) {
+        mu_setup_destroy_group_leave(destroy->group, destroy->is_all);
         code = mu_setup_guard_stop(tool);
     }
     if (!code && !destroy->keeps_corosync) {
@@ -247,6 +254,14 @@ other_nodes_destroy(struct mu_tool *tool, const struct destroy *destroy)
         const char *cause;
 
         if (node == local) {
+            continue;
+        }
+        if (mu_setup_destroy_group_has_failed(destroy->group, node->id)) {
+            code = mu_tool_fail(tool,
+                                "node \"%s\" still has its cluster files: it was fenced or lost "
+                                "while the resources were stopping, or its command has failed; run "
+                                "\"muster cluster destroy\" on that node",
+                                node->name);
             continue;
         }
         if (destroy->is_after_all &&
@@ -333,10 +348,13 @@ run(struct mu_tool *tool, struct destroy *destroy)
         (*destroy->others || *mu_setup_remote_names(tool, destroy->status, true)) &&
         mu_setup_members_can_stop(tool, &err) == 0) {
         destroy->is_after_all = true;
+        destroy->group = mu_setup_destroy_group_join(tool);
         code = *mu_setup_remote_names(tool, destroy->status, true)
                    ? mu_setup_remote_destroy_all(tool)
                    : MU_TOOL_OK;
         code = code ? code : mu_setup_members_stop(tool, destroy->local);
+    } else if (!code && destroy->is_after_all) {
+        destroy->group = mu_setup_destroy_group_join(tool);
     }
     if (!code) {
         code = local_destroy(tool, destroy);

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#ifndef MU_TOOLS_SETUP_DESTROY_GROUP_H
+#define MU_TOOLS_SETUP_DESTROY_GROUP_H
+
+/* Destroy group: shows which nodes have reached the last step of "cluster destroy --all".
+ *
+ * The daemons cannot report that, because they have stopped by then. So the command of each node is
+ * a member of a Corosync process group while the daemons stop, and leaves it when all have stopped.
+ * A member that disappears in any other way has failed, or has been fenced.
+ *
+ * Invariant: a node that never joins, such as one with an earlier release, is not reported. */
+
+#include "tools/common/cli/tool.h"
+
+struct mu_setup_destroy_group;
+
+/* Returns null if Corosync does not answer. The other functions accept that. */
+struct mu_setup_destroy_group *mu_setup_destroy_group_join(struct mu_tool *tool);
+
+/* Leaves the group, which reports that all daemons have stopped. If 'awaits_others', it first gives
+ * the other members a moment to do so. */
+void mu_setup_destroy_group_leave(struct mu_setup_destroy_group *group, bool awaits_others);
+
+/* Returns whether the command on node 'id' has joined, and has not left before this one. */
+bool mu_setup_destroy_group_has_failed(const struct mu_setup_destroy_group *group, uint32_t id);
+
+#endif /* MU_TOOLS_SETUP_DESTROY_GROUP_H */
