@@ -164,9 +164,12 @@ class Results(LabTest):
         self.good("job", "release", job)
         self.assertEqual(follower.stdout.readline(), "try1\n")
         self.assertIn("still running", self.done("job", "output", job).stderr)
+        self.assertIs(json.loads(self.good("job", "output", job, "--format", "json"))["complete"], False)
         self.lab.run("node2", "touch", "/run/seen")
         self.assertEqual(follower.stdout.read(), "try2\ntry3\n")
         self.assertEqual(follower.wait(60), 0)
+        self.assertEqual(json.loads(self.good("job", "output", job, "--format", "json")),
+                         {"output": "try3\n", "complete": True})
 
     def test_follow_goes_past_what_is_kept(self):
         job = self.good("job", "submit", "--node", "node2", "--", "sh", "-c",

@@ -134,6 +134,15 @@ class WideJobs(WideTest):
         self.assertIn("did not run to completion", self.done("job", "output", job).stderr)
         self.assert_nothing_is_left()
 
+    def test_the_output_is_incomplete_after_the_failure_of_another_task(self):
+        job = self.submit("--nodes", "2", "--", "sleep", "600")
+        self.lab.wait(lambda: any(self.lab.processes(node, "^sleep") for node in self.everywhere), "the command runs")
+        other = next(node for node in self.everywhere
+                     if self.lab.processes(node, "muster-task wide") and not self.lab.processes(node, "^sleep"))
+        self.lab.run(other, "pkill", "-9", "-f", "^muster-job --serve")
+        self.assertNotEqual(self.tool("job", "wait", job).returncode, 0)
+        self.assertIn("did not run to completion", self.done("job", "output", job).stderr)
+
     def test_cancelled_ranks_can_clean_up(self):
         job = self.submit("--nodes", "2", "--exclude", "remote2,remote3", "--", "sh", "-c", """
             for node in node1 remote1; do $MUSTER_JOB_RSH -n $node "

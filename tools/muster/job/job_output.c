@@ -40,6 +40,7 @@ struct reader {
     bool is_old_daemon;  /* Release 0.2 knows no run numbers. */
     bool has_new_output; /* Something was printed since the last pause. */
     bool is_truncated;
+    bool is_unfinished; /* The run continues, or was cut short. */
 };
 
 static int
@@ -48,8 +49,9 @@ hex_digit_value(char one)
     return one >= 'a' ? one - 'a' + 10 : one - '0';
 }
 
-void
-mu_job_output_write(const struct mu_tool *tool, const char *digits)
+/* A JSON answer includes 'complete' unless that is null. */
+static void
+output_write(const struct mu_tool *tool, const char *digits, json_t *complete)
 {
     size_t size = digits ? strlen(digits) / 2 : 0;
     struct mu_arena arena;
@@ -62,8 +64,9 @@ mu_job_output_write(const struct mu_tool *tool, const char *digits)
     }
     if (tool->is_json) {
         json_t *text = memchr(bytes, '\0', size) ? NULL : json_stringn(bytes, size);
-        json_t *answer = text ? json_pack("{s:o}", "output", text)
-                              : json_pack("{s:n, s:s}", "output", "hex", digits);
+        json_t *answer =
+            text ? json_pack("{s:o, s:o*}", "output", text, "complete", complete)
+                 : json_pack("{s:n, s:s, s:o*}", "output", "hex", digits, "complete", complete);
         char *line = json_dumps(answer, JSON_COMPACT);
 
         mu_output_line(line);
@@ -78,6 +81,12 @@ mu_job_output_write(const struct mu_tool *tool, const char *digits)
     }
     (void)fflush(stdout);
     mu_arena_done(&arena);
+}
+
+void
+mu_job_output_write(const struct mu_tool *tool, const char *digits)
+{
+    output_write(tool, digits, NULL);
 }
 
 static void
@@ -395,16 +404,13 @@ task_output_print(struct reader *reader)
                             task_name(reader));
     }
     if (is_in_state(reader, "running")) {
+        reader->is_unfinished = true;
         mu_tool_warn(tool,
                      "job %s is still running, so its output can be incomplete; to wait for "
                      "the rest, add --follow",
                      task_name(reader));
     }
-    code = run_output_print(reader);
-    if (!code && tool->is_json) {
-        mu_job_output_write(tool, reader->collected.data);
-    }
-    return code;
+    return run_output_print(reader);
 }
 
 /* Returns the end that decides the attempt of the wide job to which 'run' belongs, or else 'run'.
@@ -458,7 +464,10 @@ end_report(struct reader *reader)
                      name, mu_field_text_or(end, "node", "unknown"), name);
         return MU_TOOL_FAILED;
     }
-    if (mu_tool_is_one_of(mu_field_text_or(end, "how", "running"), "stopped late signalled")) {
+    /* The failure of another task of a wide job ends the command, which the first one runs. */
+    if (mu_tool_is_one_of(mu_field_text_or(end, "how", "running"), "stopped late signalled") ||
+        (mu_field_number(end, "part") > 0 && mu_field_number(end, "code") != 0)) {
+        reader->is_unfinished = true;
         mu_tool_warn(tool,
                      "job %s did not run to completion (%s), so its output can be incomplete; run "
                      "\"muster job show %s\"",
@@ -486,7 +495,13 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
     }
     mu_text_buffer_init(&reader.collected, &tool->arena);
     code = code ? code : task_output_print(&reader);
-    code = code ? code : end_report(&reader);
+    if (!code) {
+        code = end_report(&reader);
+        if (tool->is_json && !tool->is_following) {
+            output_write(tool, reader.collected.data,
+                         json_boolean(!code && !reader.is_truncated && !reader.is_unfinished));
+        }
+    }
     json_decref(reader.job);
     return !code && reader.is_truncated ? MU_TOOL_FAILED : code;
 }
