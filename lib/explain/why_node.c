@@ -76,7 +76,9 @@ mu_why_node(const struct mu_why *why, uint32_t node)
     /* A remote node that was never seen is not fenced if its connection can start. */
     if (state->is_unclean && !(state->is_connecting && state->unclean_kind == MU_UNCLEAN_UNSEEN)) {
         return status->is_member_unknown ? "the node has not joined since the cluster started"
-                                         : "the node is unclean and must be fenced";
+               : why->snapshot->config->options.fencing_enabled
+                   ? "the node is unclean and must be fenced"
+                   : "the node is unclean (fencing is disabled)";
     }
     if (is_offline) {
         return "the node is offline";
@@ -105,5 +107,9 @@ mu_why_node(const struct mu_why *why, uint32_t node)
     if (state->is_shutting_down) {
         return "the node is shutting down";
     }
-    return state->is_in_maintenance ? "the node is in maintenance" : NULL;
+    if (!state->is_in_maintenance) {
+        return NULL;
+    }
+    return why->snapshot->config->options.maintenance_mode ? "the cluster is in maintenance"
+                                                           : "the node is in maintenance";
 }

@@ -424,8 +424,9 @@ connection_action_apply(struct simulation *simulation, const struct mu_action *a
             /* The request belongs to the previous connection. */
             mu_inject_set_attribute(simulation->arena, node, "shutdown", NULL);
         }
-        /* An unclean node that answers is accepted again, unless it must be fenced in any case. */
-        if (is_live && (node->remote_state != MU_REMOTE_STATE_UNCLEAN || node->is_overdue)) {
+        /* An unclean node that answers gets work again, unless it is condemned or removed. */
+        if (is_live && (node->remote_state != MU_REMOTE_STATE_UNCLEAN ||
+                        (node->is_overdue && action->primitive != MU_PLAN_NONE))) {
             node->remote_state = MU_REMOTE_STATE_ONLINE;
         }
     } else if (is_live && action->task == MU_TASK_STOP &&

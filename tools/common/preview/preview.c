@@ -430,7 +430,7 @@ write_action(struct mu_why_waits *waits, uint32_t index, struct mu_table *table)
                      : action->op.resource ? action->op.resource
                                         : "",
                      action->op.resource && node ? " on " : "", node ? node : "",
-                     action->in_flight ? " (running)" : "");
+                     action->in_flight ? " (in progress)" : "");
     row->cells[2].text = mu_why_first_line(table->arena, &cause);
     while (cause) {
         mu_table_add(table)->cells[2].text = mu_steps_split_next(table->arena, &cause);
@@ -636,11 +636,11 @@ downtimes_join_json(struct mu_arena *arena, const struct mu_plan_chain *chain)
     json_t *services = json_array();
 
     for (const struct mu_plan_step *step = chain->steps; step < chain->steps + chain->count; step++) {
-        const struct mu_downtimes *own = mu_downtime_estimate(arena, step->snapshot, step->plan);
+        const struct mu_downtimes *own = mu_downtime_estimate(arena, step->snapshot, step->expected);
         size_t earlier_count = all.count;
 
         for (uint32_t i = 0; i < own->count; i++) {
-            struct joined_downtime one = {own->items[i], step->plan};
+            struct joined_downtime one = {own->items[i], step->expected};
             struct mu_downtime *now = &one.downtime;
             struct joined_downtime *down = MU_FIND(
                 old, all.items, earlier_count,
@@ -665,7 +665,7 @@ downtimes_join_json(struct mu_arena *arena, const struct mu_plan_chain *chain)
         elapsed.downtime.end_ms += own->whole_ms;
         if (own->unmeasured != MU_PLAN_NONE) {
             elapsed.downtime.unmeasured = own->unmeasured;
-            elapsed.plan = step->plan;
+            elapsed.plan = step->expected;
         }
     }
     for (size_t i = 0; i < all.count; i++) {
@@ -720,12 +720,12 @@ write_chain(const struct mu_tool *tool, const struct mu_plan_chain *chain, const
     }
     write_actions(tool, first->snapshot, first->plan, move ? "apart from that, " : "", &own);
     if (!move) {
-        write_downtimes(first->snapshot, first->plan,
+        write_downtimes(first->snapshot, first->expected,
                         first != last && (first[1].is_reverted || is_switching(first->plan)), &own);
     }
     for (const struct mu_plan_step *step = first + 1; step <= last; step++) {
         write_actions(tool, step->snapshot, step->plan, describe_transition(step), &own);
-        write_downtimes(step->snapshot, step->plan, true, &own);
+        write_downtimes(step->snapshot, step->expected, true, &own);
     }
     write_outcome(last->snapshot, last->plan, &own);
     add_folded(tool, first->snapshot, &own, text);
