@@ -1745,6 +1745,26 @@ START_TEST(every_member_that_a_duplicate_blocks_is_a_problem)
 }
 END_TEST
 
+START_TEST(a_failed_probe_is_shown_until_its_failure_timeout)
+{
+    const bool is_expired = _i;
+    json_auto_t *answer = NULL;
+
+    configure("<primitive id='a' class='ocf' provider='heartbeat' type='Dummy'>" META(
+                  "m", PAIR("failure-timeout", "10s")) "</primitive>",
+              NO_FENCING "<constraints/>");
+    record("a", "stop");
+    record("a", "monitor");
+    histories[1].slot = MU_SLOT_FAILURE;
+    histories[1].rc = 1;
+    histories[1].expected_rc = MU_RC_NOT_RUNNING;
+    histories[1].changed_ms = sight.wall_ms - (is_expired ? 10000 : 9000);
+    histories[0].call_id = 2;
+    answer = scheduled_status();
+    ck_assert_int_eq(!find(json_object_get(answer, "problems"), "node", "node1"), is_expired);
+}
+END_TEST
+
 #define BAN(id) "<rsc_location id='no-" id "' rsc='" id "' node='node1' score='-INFINITY'/>"
 
 static const struct {
@@ -1868,6 +1888,7 @@ main(void)
     tcase_add_test(tcase, a_resource_on_two_nodes_is_a_problem);
     tcase_add_test(tcase, an_unmanaged_instance_beyond_clone_max_is_a_problem);
     tcase_add_test(tcase, every_member_that_a_duplicate_blocks_is_a_problem);
+    tcase_add_loop_test(tcase, a_failed_probe_is_shown_until_its_failure_timeout, 0, 2);
     tcase_add_test(tcase, without_a_configuration_the_nodes_are_shown);
     tcase_add_test(tcase, without_a_configuration_tickets_are_shown);
     tcase_add_loop_test(tcase, broken_utf8_is_replaced_byte_by_byte, 0, 9);

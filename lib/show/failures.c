@@ -14,6 +14,7 @@
 #include "model/lookup.h"
 #include "model/names.h"
 #include "model/stateless.h"
+#include "replica/evidence.h"
 #include "replica/old_reason.h"
 #include "replica/unproven.h"
 #include "show/degraded.h"
@@ -356,7 +357,7 @@ recovery_describe(const struct report *report, const struct mu_tree_item *instan
     mu_time_format(mark->until_ms, end);
     return mu_text_make(report->arena, "%s; %s at %.19sZ%s", place,
                         mark->phase == MU_SERIES_HOLDING
-                            ? "unless it fails again, it counts as stable"
+                            ? "unless it fails again, the cluster considers it recovered"
                             : "without another failure, the loop ends",
                         end, remedy);
 }
@@ -401,6 +402,35 @@ advise_correction(struct mu_arena *arena, const struct mu_state_history *failure
         problem->detail ? mu_text_make(arena, "%s; %s", advice, problem->detail) : advice;
 }
 
+int64_t
+mu_failures_get_timeout_ms(const struct mu_status_context *context,
+                           const struct mu_tree_item *instance)
+{
+    const char *text = mu_lookup_meta(context->state->config, instance->index, context->wall_ms,
+                                      "failure-timeout");
+    int64_t timeout_ms = 0;
+
+    return text && mu_text_parse_duration(text, &timeout_ms) == 0 ? timeout_ms : 0;
+}
+
+/* The first failure of a probe has no fail count, so no plan clears its record at the expiry. */
+static bool
+is_expired_probe(const struct mu_status_context *sight, const struct mu_state_history *failure,
+                 const struct mu_tree_item *instance)
+{
+    const struct mu_state_history *last;
+    int64_t timeout_ms;
+
+    if (!instance || instance->index == MU_CONFIG_NONE || instance->is_blocked ||
+        failure->op.interval_ms > 0 || !mu_text_equal(failure->op.name, "monitor")) {
+        return false;
+    }
+    timeout_ms = mu_failures_get_timeout_ms(sight, instance);
+    last = mu_evidence_find_last_op(sight->state, failure->node_id, failure->op.resource);
+    return timeout_ms > 0 && failure->changed_ms + timeout_ms <= sight->wall_ms && last &&
+           !mu_evidence_is_failure(last);
+}
+
 static void
 add_failure(struct report *report, const struct mu_state_history *failure)
 {
@@ -414,6 +444,9 @@ add_failure(struct report *report, const struct mu_state_history *failure)
         return;
     }
     instance = find_instance(report, failure->op.resource, node->name);
+    if (is_expired_probe(report->sight, failure, instance)) {
+        return;
+    }
     if (instance && instance->is_connection && !instance->is_blocked &&
         report->sight->snapshot->config->resources[instance->index].container == MU_CONFIG_NONE) {
         return; /* See show/remote.h. That of a guest restarts its container, and can run out. */

@@ -30,4 +30,8 @@ bool mu_failures_is_holding(const struct mu_status_context *context,
 /* Adds a hazard for each resource that has failed a live drill on 'node'. */
 void mu_failures_add_live_drills(const struct mu_state_node *node, struct mu_diagnostics *list);
 
+/* Returns the failure-timeout of the configured 'instance', or 0 if it has none. */
+int64_t mu_failures_get_timeout_ms(const struct mu_status_context *context,
+                                   const struct mu_tree_item *instance);
+
 #endif /* MU_SHOW_FAILURES_H */

@@ -780,7 +780,7 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
                       !instance->is_blocked);
 
     if (instance->is_duplicated && !instance->is_managed) {
-        return "the cluster does not stop it; stop it manually on all nodes but one, and check its data";
+        return "the cluster stops no copy; stop it manually on all nodes but one, and check its data";
     }
     if (instance->is_duplicated && instance->next) {
         return "the cluster is stopping it as multiple-active requires; then check its data";
@@ -1242,11 +1242,7 @@ mu_show_problems(const struct mu_status_context *sight,
 static bool
 has_way_back(const struct mu_status_context *sight, const struct mu_tree_item *instance)
 {
-    const char *expiry =
-        mu_lookup_meta(sight->state->config, instance->index, sight->wall_ms, "failure-timeout");
-    int64_t expiry_ms = 0;
-
-    return expiry && mu_text_parse_duration(expiry, &expiry_ms) == 0 && expiry_ms > 0;
+    return mu_failures_get_timeout_ms(sight, instance) > 0;
 }
 
 /* Without quorum the others may well have promoted somebody. */
