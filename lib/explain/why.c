@@ -254,8 +254,8 @@ mu_why_release(const struct mu_why *why, uint32_t instance)
     if (about->is_in_maintenance) {
         return mu_why_single(
             why->snapshot->config->options.maintenance_mode
-                ? "muster maintenance off"
-                : mu_text_make(why->arena, "muster maintenance off %s", id));
+                ? "muster maintenance stop"
+                : mu_text_make(why->arena, "muster maintenance stop resource %s", id));
     }
     if (about->is_removed ||
         (node && why->snapshot->status->nodes[about->current].is_held)) {
@@ -771,8 +771,7 @@ move_text(const struct mu_why *why, uint32_t instance)
                             about->blocked ? "would be" : "is", to, because);
     }
     if (about->active_count > 1 && about->choice == MU_CHOICE_KEPT) {
-        return mu_text_make(why->arena, "is active on %u nodes and recovery is blocked: %s",
-                            about->active_count, because);
+        return mu_text_make(why->arena, "is not recovered because %s", because);
     }
     if (about->active_count > 1) {
         return mu_text_make(why->arena, "is active on %u nodes; it is placed on %s because %s",

@@ -523,8 +523,10 @@ dependent_text(const struct mu_why *why, const struct mu_plan_reason *reason,
     } else if (score >= 0) {
         wish = "prefers this node";
     }
-    return mu_text_make(why->arena, "%s, which is placed with it by %s %s, %s%s",
-                        instance_name(why, reason->other), of, reason->source, wish,
+    const char *other = instance_name(why, reason->other);
+
+    return mu_text_make(why->arena, "%s %s keeps %s with it, and %s %s%s", of, reason->source, other,
+                        other, wish,
                         mu_state_is_infinite(score)
                             ? ""
                             : mu_text_make(why->arena, " (%+d)", (int)score));

@@ -89,8 +89,7 @@ entry_check(struct mu_apply *apply, const struct mu_job_entry *entry, size_t siz
             struct mu_errbuf *err)
 {
     const struct mu_state *state = apply->state;
-    int r =
-        mu_apply_may_change(state, is_barrier(entry) ? "the stored tickets" : "the job table", err);
+    int r = mu_apply_may_change(state, is_barrier(entry) ? "the stored tickets" : "the jobs", err);
 
     if (r < 0) {
         return r;

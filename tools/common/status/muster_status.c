@@ -694,7 +694,8 @@ note_of(const struct page *page, const struct item *item)
     if (mu_field_is_true(resource, "blocked")) {
         mu_text_buffer_add(&note, "%sblocked", note.length ? ", " : "");
     }
-    if (json_is_false(managed)) {
+    /* A block also makes the resource unmanaged, which would read like a user's setting. */
+    if (json_is_false(managed) && !mu_field_is_true(resource, "blocked")) {
         mu_text_buffer_add(&note, "%sunmanaged", note.length ? ", " : "");
     }
     if (reason && is_reason_above(page, item)) {
@@ -1213,8 +1214,8 @@ mu_muster_status_drill_counts(const json_t *counts, struct mu_arena *arena)
 void
 mu_muster_status_jobs(const json_t *status, struct mu_text_buffer *text)
 {
-    static const char *const names[][2] = {{"lost", "lost since yesterday"},
-                                           {"failed", "failed since yesterday"},
+    static const char *const names[][2] = {{"lost", "lost in the last 24 hours"},
+                                           {"failed", "failed in the last 24 hours"},
                                            {"running", "running"},
                                            {"waiting", "waiting"}};
     const json_t *jobs = json_object_get(status, "jobs");
