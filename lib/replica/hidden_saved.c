@@ -23,6 +23,11 @@ enum { RANKS_COUNT = 4 };
 
 typedef MU_VEC(struct mu_hidden_saved_instance) instance_list;
 
+struct filter_limits {
+    size_t size_max;
+    bool has_unwanted;
+};
+
 /* What is looked up once, to save a search of all constraints for each active instance. */
 struct candidates {
     bool has_limits;
@@ -147,7 +152,7 @@ fits_filter(const struct mu_state *state, const struct mu_hidden_saved_instance 
  */
 static struct mu_span
 filter_make(const struct mu_state *state, const struct mu_state_node *node, instance_list *all,
-            bool has_unwanted, size_t size_max, struct mu_arena *arena)
+            struct filter_limits limits, struct mu_arena *arena)
 {
     MU_VEC(const char *) names = {0};
     unsigned char *bits;
@@ -156,7 +161,7 @@ filter_make(const struct mu_state *state, const struct mu_state_node *node, inst
 
     for (size_t i = 0; i < all->count; i++) {
         if (all->items[i].node_id == node->id &&
-            fits_filter(state, &all->items[i], has_unwanted, arena)) {
+            fits_filter(state, &all->items[i], limits.has_unwanted, arena)) {
             *mu_vec_add(arena, &names) = all->items[i].resource;
         } else {
             all->items[count++] = all->items[i];
@@ -164,7 +169,7 @@ filter_make(const struct mu_state *state, const struct mu_state_node *node, inst
     }
     all->count = count;
     size = names.count * MU_BLOOM_NAME_SIZE;
-    size = size < size_max ? size : size_max;
+    size = size < limits.size_max ? size : limits.size_max;
     bits = mu_arena_new(arena, unsigned char, size + 1);
     for (size_t i = 0; i < names.count; i++) {
         mu_bloom_add(bits, size, names.items[i]);
@@ -181,6 +186,7 @@ filters_add(const struct mu_state *state, instance_list *all, struct mu_hidden_s
     const uint32_t voters_count = mu_state_count_voters(state);
     size_t size = 0;
     size_t listed_size = 0;
+    struct filter_limits limits;
 
     for (size_t i = 0; i < all->count; i++) {
         size += instance_size(&all->items[i]);
@@ -192,15 +198,15 @@ filters_add(const struct mu_state *state, instance_list *all, struct mu_hidden_s
         listed_size +=
             fits_filter(state, &all->items[i], false, arena) ? 0 : instance_size(&all->items[i]);
     }
-    saved->has_unwanted_in_filters = listed_size > size_max / 2;
+    limits.size_max = size_max / 2 / voters_count + 1;
+    limits.has_unwanted = saved->has_unwanted_in_filters = listed_size > size_max / 2;
     size = 0;
     saved->filters = mu_arena_new(arena, struct mu_hidden_saved_filter, voters_count + 1);
     for (uint32_t i = 0; i < state->nodes_count && size < size_max; i++) {
         const struct mu_state_node *node = &state->nodes[i];
-        const struct mu_span bits =
-            mu_state_is_voter(node) ? filter_make(state, node, all, saved->has_unwanted_in_filters,
-                                                  size_max / 2 / voters_count + 1, arena)
-                                    : (struct mu_span){0};
+        const struct mu_span bits = mu_state_is_voter(node)
+                                        ? filter_make(state, node, all, limits, arena)
+                                        : (struct mu_span){0};
 
         if (bits.size > 0) {
             saved->filters[saved->filters_count++] =
@@ -360,16 +366,17 @@ instance_restore(struct mu_state *state, const struct mu_hidden_saved_instance *
     }
 }
 
-/* Restores the instance 'resource' of 'primitive' if 'filter' has it. Its probe finds its role. */
+/* Restores the configured instance 'resource' if 'filter' has it. Its probe finds its role. */
 static void
 filtered_restore(struct mu_state *state, const struct mu_hidden_saved_filter *filter,
-                 bool has_unwanted, uint32_t primitive, const char *resource,
-                 struct mu_arena *scratch)
+                 bool has_unwanted, const char *resource, struct mu_arena *scratch)
 {
-    const struct mu_config_resource *one = &state->config->resources[primitive];
+    const uint32_t primitive = mu_state_find_primitive(state->config, resource);
 
-    if (mu_bloom_has(filter->bits, resource) &&
+    if (primitive != MU_CONFIG_NONE && mu_bloom_has(filter->bits, resource) &&
         (has_unwanted || !is_unwanted(state, filter->node_id, resource, scratch))) {
+        const struct mu_config_resource *one = &state->config->resources[primitive];
+
         instance_restore(state,
                          &(struct mu_hidden_saved_instance){
                              .node_id = filter->node_id,
@@ -400,10 +407,10 @@ filter_restore(struct mu_state *state, const struct mu_hidden_saved_filter *filt
                                   : 0;
 
         if (count < 0) {
-            filtered_restore(state, filter, has_unwanted, i, id, scratch);
+            filtered_restore(state, filter, has_unwanted, id, scratch);
         }
         for (int32_t number = 0; number < count; number++) {
-            filtered_restore(state, filter, has_unwanted, i,
+            filtered_restore(state, filter, has_unwanted,
                              mu_text_make(scratch, "%s:%d", id, (int)number), scratch);
         }
     }
