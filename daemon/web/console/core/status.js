@@ -64,7 +64,7 @@ export function noteOf(one) {
   /* A group, clone or bundle has the reason of one of its parts. */
   const part = one.nodes.length > 0 && {group: "member", clone: "instance", bundle: "replica"}[one.kind];
   const reason = one.reason && part ? `for at least one ${part}, ${one.reason}` : one.reason;
-  return [one.blocked && "blocked", one.managed === false && "unmanaged", reason, one.replication?.text]
+  return [one.blocked ? "blocked" : one.managed === false && "unmanaged", reason, one.replication?.text]
     .filter(text => text).join(", ");
 }
 
