@@ -421,7 +421,7 @@ echo '<resource-agent name="Slow"><parameters/>
         probes = r"probe power on alpha, probe power on beta \([^)]*\), "
         for words, gate in ((move, probes), (("node", "standby", "alpha"), "")):
             shown = " ".join(self.good("--dry-run", *words).split())
-            self.assertRegex(shown, r"gamma \(running\).* stop web on alpha .* "
+            self.assertRegex(shown, r"gamma \(in progress\).* stop web on alpha .* "
                              rf"after {gate}fence gamma \(in progress\) "
                              r"\(keeps running until then\).* start web on beta", words)
             self.assertIn("web: down for at most 5 s", shown, words)
