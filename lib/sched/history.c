@@ -958,8 +958,7 @@ can_be_probed(const struct mu_history *history)
 }
 
 /* Pacemaker forgets a failed action when it expires, and relies on a probe. Where no probe follows,
- * the resource might still be active, so it is stopped. But a failed probe is no reason to restart
- * an instance on another node, so it gets only the stop that follows a broken migration. */
+ * the resource might still be active, so it is recovered as it would have been before the expiry. */
 static void
 expired_action_replay(struct mu_history *history)
 {
@@ -974,17 +973,12 @@ expired_action_replay(struct mu_history *history)
     }
     if (mu_failure_choose_recovery(sched, resource, history->node, op) == MU_ANSWER_IGNORE) {
         op_done(history, op_is_probe(op) ? MU_RC_OK : op->expected_rc);
-    } else if (op->rc == MU_RC_FAILED_PROMOTED) {
-        resource->role = MU_ROLE_PROMOTED;
-        failure_note(history, MU_ANSWER_RESTART);
-    } else if (op_is_probe(op) && !resource->is_removed && resource->is_unique) {
-        resource->role = MU_ROLE_STOPPED;
-        dangling_add(history);
-        mu_explain_set_cause(sched, mu_action_of(sched, resource, MU_VERB_STOP, history->node, true),
-                             "its probe has failed there, and cannot be repeated");
-    } else {
-        failure_note(history, MU_ANSWER_RESTART);
+        return;
     }
+    if (op->rc == MU_RC_FAILED_PROMOTED) {
+        resource->role = MU_ROLE_PROMOTED;
+    }
+    failure_note(history, MU_ANSWER_RESTART);
 }
 
 static void

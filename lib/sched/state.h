@@ -443,7 +443,7 @@ struct mu_sched_resource {
 
     uint32_t migrate_source; /* Of a live migration under way, or NONE. */
     uint32_t migrate_target;
-    uint64_t *dangling; /* Bit set: nodes that only need a stop, as after a broken migration. */
+    uint64_t *dangling; /* Bit set: targets of broken migrations. */
     uint32_t lock_node;
     int64_t lock_time_ms; /* Since when 'lock_node' is locked. */
     int64_t retry_ms;     /* As in mu_plan_instance. */
