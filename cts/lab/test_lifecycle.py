@@ -178,19 +178,27 @@ class Lifecycle(LabTest):
                          ["first", "second"])
 
 
-class DestroyWithFencing(LabTest):
+class DestroyWithFailedStop(LabTest):
+    """The node is fenced before its own command has started."""
+    stop = "exit 1"
+
     def test_a_node_that_is_fenced_during_the_destroy_is_reported(self):
-        self.lab.install_agent("Gate", GATE_AGENT)
+        self.lab.install_agent("Gate", GATE_AGENT.replace("case $1 in", f'[ "$1" != stop ] || {self.stop}\ncase $1 in', 1))
+        self.good("configure", "property", "stonith-action=off")
         self.good("configure", "primitive", "power", "stonith:fence_lab")
         self.good("configure", "primitive", "stuck", GATE, "op", "stop", "timeout=3s")
-        self.good("configure", "location", "home", "stuck", "100:", "node2")
-        self.good("configure", "property", "stonith-action=off")
         self.settle()
-        self.lab.run("node2", "touch", "/run/gate-stuck-stop-shut")
-        done = self.tool("cluster", "destroy", "--all", "--yes")
+        victim = next(one for one in self.status()["resources"] if one["id"] == "stuck")["nodes"][0]
+        local, other = (node for node in self.lab.nodes if node != victim)
+        done = self.tool("cluster", "destroy", "--all", "--yes", node=local)
         self.assertEqual(done.returncode, 1, done.stdout)
-        self.assertIn('node "node2" still has its cluster files', done.stderr)
-        self.assertNotIn("node3", done.stderr)
+        self.assertIn(f'node "{victim}" still has its cluster files', done.stderr)
+        self.assertNotIn(other, done.stderr)
+
+
+class DestroyWithHangingStop(DestroyWithFailedStop):
+    """The node is fenced while its own command waits."""
+    stop = "sleep 600"
 
 
 if __name__ == "__main__":

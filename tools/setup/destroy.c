@@ -11,11 +11,13 @@
 #include "agents/data/protocol.h"
 #include "api/node_query.h"
 #include "base/text.h"
+#include "replica/feature.h"
 #include "sys/pcmk_disk.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/result.h"
+#include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
 #include "tools/setup/adopt_settings.h"
 #include "tools/setup/destroy_group.h"
@@ -325,6 +327,21 @@ has_nothing_to_destroy(struct mu_tool *tool, const struct destroy *destroy)
            !mu_setup_peers_has_corosync(tool);
 }
 
+static void
+group_open(struct mu_tool *tool, struct destroy *destroy)
+{
+    const struct mu_ringconf *conf = &destroy->machine.conf;
+    json_auto_t *nodes = mu_client_try("nodes");
+    const int64_t level = mu_field_number(nodes, "feature_level");
+
+    destroy->group = mu_setup_destroy_group_join(tool);
+    for (uint32_t i = 0; level >= MU_FEATURE_DESTROY_GROUP && i < conf->nodes_count; i++) {
+        if (mu_field_is_true(mu_live_node(destroy->status, conf->nodes[i].name), "online")) {
+            mu_setup_destroy_group_expect(destroy->group, conf->nodes[i].id);
+        }
+    }
+}
+
 static int
 run(struct mu_tool *tool, struct destroy *destroy)
 {
@@ -348,7 +365,7 @@ run(struct mu_tool *tool, struct destroy *destroy)
         (*destroy->others || *mu_setup_remote_names(tool, destroy->status, true)) &&
         mu_setup_members_can_stop(tool, &err) == 0) {
         destroy->is_after_all = true;
-        destroy->group = mu_setup_destroy_group_join(tool);
+        group_open(tool, destroy);
         code = *mu_setup_remote_names(tool, destroy->status, true)
                    ? mu_setup_remote_destroy_all(tool)
                    : MU_TOOL_OK;

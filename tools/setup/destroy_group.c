@@ -6,10 +6,11 @@
 
 #include "base/array.h"
 #include "base/vec.h"
+#include "tools/setup/peers.h"
 
 enum { WAIT_MS = 30 * 1000, PAUSE_US = 20000 };
 
-enum phase { JOINED, LEFT, LOST };
+enum phase { EXPECTED, JOINED, LEFT, LOST };
 
 struct member {
     uint32_t id;
@@ -82,7 +83,9 @@ static bool
 has_no_other_member(const struct mu_setup_destroy_group *group)
 {
     return !MU_ANY(one, group->members.items, group->members.count,
-                   one->id != group->local_id && one->phase == JOINED);
+                   one->id != group->local_id &&
+                       (one->phase == JOINED ||
+                        (one->phase == EXPECTED && mu_setup_peers_is_member(one->id))));
 }
 
 static bool
@@ -90,7 +93,7 @@ has_left(const struct mu_setup_destroy_group *group)
 {
     const struct member *local = find_member(group, group->local_id);
 
-    return local && local->phase != JOINED;
+    return local && local->phase == LEFT;
 }
 
 static void
@@ -122,6 +125,14 @@ mu_setup_destroy_group_join(struct mu_tool *tool)
         return NULL;
     }
     return group;
+}
+
+void
+mu_setup_destroy_group_expect(struct mu_setup_destroy_group *group, uint32_t id)
+{
+    if (group) {
+        set_phase(group, id, EXPECTED);
+    }
 }
 
 void

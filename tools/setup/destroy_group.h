@@ -8,7 +8,7 @@
  * a member of a Corosync process group while the daemons stop, and leaves it when all have stopped.
  * A member that disappears in any other way has failed, or has been fenced.
  *
- * Invariant: a node that never joins, such as one with an earlier release, is not reported. */
+ * Invariant: a node that never joins is reported only if it was expected. */
 
 #include "tools/common/cli/tool.h"
 
@@ -17,11 +17,14 @@ struct mu_setup_destroy_group;
 /* Returns null if Corosync does not answer. The other functions accept that. */
 struct mu_setup_destroy_group *mu_setup_destroy_group_join(struct mu_tool *tool);
 
+/* Notes that node 'id' is going to join. It can be fenced before it does. */
+void mu_setup_destroy_group_expect(struct mu_setup_destroy_group *group, uint32_t id);
+
 /* Leaves the group, which reports that all daemons have stopped. If 'awaits_others', it first gives
  * the other members a moment to do so. */
 void mu_setup_destroy_group_leave(struct mu_setup_destroy_group *group, bool awaits_others);
 
-/* Returns whether the command on node 'id' has joined, and has not left before this one. */
+/* Returns whether the command on node 'id' was expected or has joined, but has not left. */
 bool mu_setup_destroy_group_has_failed(const struct mu_setup_destroy_group *group, uint32_t id);
 
 #endif /* MU_TOOLS_SETUP_DESTROY_GROUP_H */
