@@ -170,6 +170,10 @@ class Results(LabTest):
         self.assertEqual(follower.wait(60), 0)
         self.assertEqual(json.loads(self.good("job", "output", job, "--format", "json")),
                          {"output": "try3\n", "complete": True})
+        failed = self.good("job", "submit", "--", "sh", "-c", "echo a; exit 3").strip()
+        self.assertEqual(self.tool("job", "wait", failed).returncode, 3)
+        done = self.done("job", "output", failed, "--format", "json")
+        self.assertEqual((json.loads(done.stdout), done.stderr), ({"output": "a\n", "complete": True}, ""))
 
     def test_follow_goes_past_what_is_kept(self):
         job = self.good("job", "submit", "--node", "node2", "--", "sh", "-c",

@@ -40,7 +40,7 @@ struct reader {
     bool is_old_daemon;  /* Release 0.2 knows no run numbers. */
     bool has_new_output; /* Something was printed since the last pause. */
     bool is_truncated;
-    bool is_unfinished; /* The run continues, or was cut short. */
+    bool has_exited; /* The command has ended by itself. */
 };
 
 static int
@@ -404,7 +404,6 @@ task_output_print(struct reader *reader)
                             task_name(reader));
     }
     if (is_in_state(reader, "running")) {
-        reader->is_unfinished = true;
         mu_tool_warn(tool,
                      "job %s is still running, so its output can be incomplete; to wait for "
                      "the rest, add --follow",
@@ -466,12 +465,13 @@ end_report(struct reader *reader)
     }
     /* The failure of another task of a wide job ends the command, which the first one runs. */
     if (mu_tool_is_one_of(mu_field_text_or(end, "how", "running"), "stopped late signalled") ||
-        (mu_field_number(end, "part") > 0 && mu_field_number(end, "code") != 0)) {
-        reader->is_unfinished = true;
+        (all_tasks && mu_field_number(end, "part") > 1 && mu_field_number(end, "code") != 0)) {
         mu_tool_warn(tool,
                      "job %s did not run to completion (%s), so its output can be incomplete; run "
                      "\"muster job show %s\"",
                      name, mu_job_text_run_result(tool, job, end), name);
+    } else {
+        reader->has_exited = mu_field_text_equals(end, "how", "exited");
     }
     return MU_TOOL_OK;
 }
@@ -499,7 +499,9 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
         code = end_report(&reader);
         if (tool->is_json && !tool->is_following) {
             output_write(tool, reader.collected.data,
-                         json_boolean(!code && !reader.is_truncated && !reader.is_unfinished));
+                         json_boolean(!code && reader.has_exited && !reader.is_truncated &&
+                                      !is_in_state(&reader, "running") &&
+                                      !mu_field_text(reader.job, "output")));
         }
     }
     json_decref(reader.job);
