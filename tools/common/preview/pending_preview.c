@@ -46,7 +46,8 @@ is_fencing_due(const struct mu_pending_preview *change, const struct mu_plan *ol
 {
     const struct mu_plan_node *was = find_old_node(change, old, node);
 
-    return change->after->config->options.fencing_enabled && was && was->is_unclean &&
+    return change->before->config->options.fencing_enabled &&
+           change->after->config->options.fencing_enabled && was && was->is_unclean &&
            change->plan->nodes_before[node].is_unclean;
 }
 
