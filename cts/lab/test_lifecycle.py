@@ -183,7 +183,8 @@ class DestroyWithFailedStop(LabTest):
     stop = "exit 1"
 
     def test_a_node_that_is_fenced_during_the_destroy_is_reported(self):
-        self.lab.install_agent("Gate", GATE_AGENT.replace("case $1 in", f'[ "$1" != stop ] || {self.stop}\ncase $1 in', 1))
+        fault = f'[ "$1" != stop ] || {self.stop}\n'
+        self.lab.install_agent("Gate", GATE_AGENT.replace("case $1 in", fault + "case $1 in", 1))
         self.good("configure", "property", "stonith-action=off")
         self.good("configure", "primitive", "power", "stonith:fence_lab")
         self.good("configure", "primitive", "stuck", GATE, "op", "stop", "timeout=3s")
