@@ -53,6 +53,7 @@
  * Whatever the file says, what holds for every plan (properties.h) must hold.
  */
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -414,11 +415,20 @@ scenario_read(struct scenario *scenario, const char *path)
         char *words[WORDS_MAX];
 
         if (line[0] == '[') {
+            if (!strstr("[allocation][before][config][given][hears][next][order][plan][status]"
+                        "[told][why ",
+                        strncmp(line, "[why ", 5) == 0 ? "[why " : strtok(line, "\n"))) {
+                printf("%s: unknown section %s\n", path, line);
+                is_good = false;
+            }
             section = line[1];
             (void)sscanf(line, "[why %63[^]]", about);
             continue;
         }
-        if (section == 'c') {
+        if (section == 'c' && scenario->config.length == 0 && islower((unsigned char)line[0])) {
+            printf("%s: [config] must be CIB XML, not crm syntax\n", path);
+            is_good = false;
+        } else if (section == 'c') {
             mu_text_buffer_add(&scenario->config, "%s", line);
         } else if (section == 'b') {
             mu_text_buffer_add(&scenario->before, "%s", line);
