@@ -8,6 +8,7 @@
 #include "base/panic.h"
 #include "base/text.h"
 #include "cts/sim/sim.h"
+#include "node/core_private.h"
 #include "replica/feature.h"
 
 enum {
@@ -247,6 +248,11 @@ mu_sim_node_start(struct mu_sim *sim, uint32_t node)
     mu_sim_story_tell(sim, node, "daemon starts, pid %" PRIu32 "%s", self->pid,
                       event.boot.is_damaged ? ", disk damaged" : "");
     mu_sim_node_push(sim, node, &event);
+    /* An earlier release cannot decode a record with newer data, so it never appends steps to one.
+     * The code that stands in for it can decode them all. */
+    if (self->core && self->is_downgraded) {
+        self->core->storage.is_record_due = true;
+    }
     mu_sim_guard_daemon_started(sim, node);
     later(sim, node, mu_sim_world_draw_wide(&sim->prng, 1000, 50000),
           on_connect);

@@ -51,6 +51,7 @@ struct mu_sim_node {
     uint32_t pid;
     uint32_t crashes_count; /* The failures while loading that its next daemon finds recorded. */
     uint32_t feature_level; /* Of the version that is installed. */
+    bool is_downgraded;     /* A later release has run before that version. */
     bool is_ended; /* Its own wish: nobody restarts it until the
                       operator does. */
     bool is_frozen;

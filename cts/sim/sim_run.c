@@ -172,6 +172,7 @@ static void
 on_upgrade(struct mu_sim *sim, const struct mu_sim_event *event)
 {
     sim->nodes[event->node].feature_level = 0;
+    sim->nodes[event->node].is_downgraded = false;
     sim->survivor.has_restart |= sim->survivor.node != 0 && sim->nodes[event->node].core;
     mu_sim_story_tell(sim, event->node, "is upgraded");
     mu_sim_node_kill(sim, event->node);
@@ -189,6 +190,7 @@ static void
 on_downgrade(struct mu_sim *sim, const struct mu_sim_event *event)
 {
     sim->nodes[event->node].feature_level = earlier_level(sim);
+    sim->nodes[event->node].is_downgraded = true;
     mu_sim_partial_note_downgrade(sim);
     mu_sim_story_tell(sim, event->node, "is downgraded");
     mu_sim_node_kill(sim, event->node);
