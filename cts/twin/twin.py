@@ -129,8 +129,8 @@ class Twins:
         self.notes = []
         for side in self.sides:
             side.targets = choose_targets(side, kind)
-        # A node that runs nothing has no reason to be reset.
-        busy = [node.name for node in self.cluster.targets if node.list_running()]
+        # A node that runs nothing has no reason to be reset. A database standby is a resource too.
+        busy = [node.name for node in self.cluster.targets if node.list_running() or node.list_database_processes()]
         begun = time.monotonic()
         map_at_once(lambda node: self.disturb(node, kind), self.plain.targets + self.cluster.targets)
         undone_at = time.monotonic() - begun

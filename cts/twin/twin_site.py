@@ -191,12 +191,16 @@ class Node(booted.Machine):
             if (self.has_primary() if one.unit == DATABASE
                 else read_text(f"{cgroups[-1]}/payload/system.slice/{one.unit}.service/cgroup.procs"))}
 
-    def has_primary(self) -> bool:
-        """A standby has no WAL writer."""
+    def list_database_processes(self) -> list[str]:
+        """The command lines of the children of the PostgreSQL server."""
         root = f"/proc/{self.init}/root"
         pid = read_text(f"{root}/run/postgresql/.s.PGSQL.5432.lock").partition("\n")[0]
-        return any("walwriter" in read_text(f"{root}/proc/{child}/cmdline")
-                   for child in read_text(f"{root}/proc/{pid}/task/{pid}/children").split())
+        return [read_text(f"{root}/proc/{child}/cmdline")
+                for child in read_text(f"{root}/proc/{pid}/task/{pid}/children").split()]
+
+    def has_primary(self) -> bool:
+        """A standby has no WAL writer."""
+        return any("walwriter" in one for one in self.list_database_processes())
 
     def request_status(self) -> dict[str, Any]:
         """The result is empty if the daemon does not answer. The command would cost far more CPU time."""
