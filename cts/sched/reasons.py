@@ -68,6 +68,7 @@ REGRESSIONS = (
     901000467,  # A start without a result follows a failure with on-fail=demote.
     901014253,  # A colocation takes the node from the first member of a promotable group.
     899538112,  # A group's promotion score exceeds INFINITY.
+    931029331,  # A failed start has expired where probes are disabled.
     262890,  # The score of a replica replaces an inherited ban.
 )
 
@@ -147,7 +148,12 @@ class Case:
         is_migrating = self.root.find(".//lrm_rsc_op[@operation='migrate_to'][@rc-code='0']") is not None
         text = ET.tostring(self.root, encoding="unicode")
         is_ignoring = "fail-count-" in text and re.search('(on-fail=|"on-fail" value=)"ignore"', text) is not None
-        return (is_frozen or is_migrating or is_ignoring or b"restarted endlessly" in report
+        # An expired failure still counts if no probe can replace it.
+        is_unprobed = "failure-timeout" in text and \
+            re.search('enable-startup-probes" value="false"|resource-discovery=', text) is not None and \
+            any(op.get("interval") == "0" and op.get("rc-code") not in ("0", "7", "8")
+                for op in self.root.iter("lrm_rsc_op"))
+        return (is_frozen or is_migrating or is_ignoring or is_unprobed or b"restarted endlessly" in report
                 or b"a group keeps them on the same node" in report or '"prerequisite"' in json.dumps(self.answers))
 
     def sums(self, answer):
