@@ -500,7 +500,7 @@ mu_muster_job_output(struct mu_tool *tool, int argc, char **argv)
         if (tool->is_json && !tool->is_following) {
             output_write(tool, reader.collected.data,
                          json_boolean(!code && reader.has_exited && !reader.is_truncated &&
-                                      !is_in_state(&reader, "running") &&
+                                      is_in_state(&reader, "ended") &&
                                       !mu_field_text(reader.job, "output")));
         }
     }
