@@ -150,7 +150,8 @@ class Case:
         is_ignoring = "fail-count-" in text and re.search('(on-fail=|"on-fail" value=)"ignore"', text) is not None
         # An expired failure still counts if no probe can replace it.
         is_unprobed = "failure-timeout" in text and \
-            re.search('enable-startup-probes" value="false"|resource-discovery=', text) is not None and \
+            re.search('(startup-probes|discovery-enabled)" value="false"|discovery="(never|exclusive)"',
+                      text) is not None and \
             any(op.get("interval") == "0" and op.get("rc-code") not in ("0", "7", "8")
                 for op in self.root.iter("lrm_rsc_op"))
         return (is_frozen or is_migrating or is_ignoring or is_unprobed or b"restarted endlessly" in report
