@@ -29,23 +29,6 @@ has_fencing(const struct mu_sim *sim)
     return sim->configs.versions_count == 0 || sim->configs.versions[0].wishes.has_fencing;
 }
 
-/* Returns whether 'member' has a configuration from before the acknowledged one, which has removed
- * or disabled the connection of 'machine'. */
-static bool
-has_missed_removal(struct mu_sim *sim, uint32_t member, uint32_t machine)
-{
-    const uint32_t acked = sim->checks.acked.version;
-    const struct mu_core *core = sim->nodes[member].core;
-    const struct mu_sim_remote_wishes *wishes;
-
-    if (acked == 0 || !core) {
-        return false;
-    }
-    wishes = &sim->configs.versions[acked - 1].wishes.remote;
-    return (wishes->removed == machine || wishes->disabled == machine) &&
-           mu_sim_config_recognise(sim, mu_core_get_state(core)->config_xml) < acked;
-}
-
 void
 mu_check_remote_frame(struct mu_sim *sim, uint32_t machine, struct mu_span bytes)
 {
@@ -62,9 +45,6 @@ mu_check_remote_frame(struct mu_sim *sim, uint32_t machine, struct mu_span bytes
     if (!mu_link_frame_decode(&sim->checks.scratch, bytes, &frame)) {
         mu_sim_fail(sim, "%s gets a frame that cannot be decoded", self->name);
         return;
-    }
-    if (frame.type == MU_LINK_TAKE) {
-        self->is_taken_in_error = !has_fencing(sim) && has_missed_removal(sim, self->peer, machine);
     }
     if (frame.type == MU_LINK_TAKE || frame.type == MU_LINK_BYE) {
         self->doubtful_s = 0;
@@ -320,13 +300,6 @@ stranded_confirm(struct mu_sim *sim, uint32_t member, const struct mu_state *sta
                            node->remote.lease_wait_ms == 0 &&
                            (sim->options.device != MU_SIM_LEASE_DEVICE_WORKS || !has_fencing(sim));
 
-        /* Without fencing, the outdated side of a split keeps working, and its state is then lost.
-         * The others have no connection through which they could learn what it has started. */
-        if (sim->remotes.machines[MU_SIM_REMOTE_FIRST + i].is_taken_in_error &&
-            (!node || node->state == MU_NODE_STATE_DOWN)) {
-            sim->remotes.machines[MU_SIM_REMOTE_FIRST + i].is_taken_in_error = false;
-            mu_sim_remote_power_off(sim, MU_SIM_REMOTE_FIRST + i);
-        }
         is_stranded |= node && is_down_with_block(state, node);
         if (is_stranded && (node->remote.is_condemned ||
                             was_unconfigured_since(sim, MU_SIM_REMOTE_FIRST + i, 0))) {

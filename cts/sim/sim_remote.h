@@ -92,7 +92,6 @@ struct mu_sim_machine {
     int64_t troubled_us; /* Until when there was a reason to fence it; 0: never. */
 
     uint32_t heard_version; /* The index of the acknowledged configuration at its last frame. */
-    bool is_taken_in_error; /* By a member that had missed the removal of its connection. */
 
     struct mu_sim_work *works; /* Operations, oldest first. */
     struct mu_sim_copy *services;

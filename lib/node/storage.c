@@ -69,7 +69,7 @@ struct kept {
     struct mu_ring_id ring; /* In which that was known. */
     const char *boot_id;    /* Ring ids can repeat after a power loss. */
     struct mu_remotes_saved remotes;
-    uint64_t superseded_index; /* See superseded_index(). */
+    uint64_t superseded_index; /* As in struct mu_state. */
     struct mu_machine_id_list lost;
     struct mu_hidden_saved hidden;
 };
@@ -620,14 +620,6 @@ down_list(const struct mu_state *state, uint32_t *ids)
     return count;
 }
 
-/* Returns the older configuration with which a missing voter can regain quorum, or 0. A minority
- * stores no promise, so after its reboot only this record shows what it might have started. */
-static uint64_t
-superseded_index(const struct mu_core *core)
-{
-    return core->allows_minority ? core->state.superseded_index : 0;
-}
-
 static bool
 is_kept_empty(struct mu_core *core)
 {
@@ -635,7 +627,8 @@ is_kept_empty(struct mu_core *core)
     uint32_t ids[MU_MEMBERS_COUNT_MAX];
 
     return state->locks_count == 0 && state->tickets_count == 0 && state->removed_count == 0 &&
-           state->remotes_count == 0 && down_list(state, ids) == 0 && superseded_index(core) == 0 &&
+           state->remotes_count == 0 && down_list(state, ids) == 0 &&
+           state->superseded_index == 0 &&
            !MU_ANY(node, state->nodes, state->nodes_count, mu_machine_id_is_lost(node)) &&
            !mu_hidden_saved_is_needed(state, &core->storage.hidden);
 }
@@ -654,7 +647,10 @@ kept_encode(struct mu_core *core)
     uint32_t locks = 0;
 
     kept->remotes = mu_remotes_saved_make(&state, &core->scratch);
-    kept->superseded_index = superseded_index(core);
+    /* A missing voter can regain quorum with its older configuration, through a quorum device or a
+     * node that runs only Corosync. It stores no promise then, so only this record shows what it
+     * might have started. */
+    kept->superseded_index = state.superseded_index;
     kept->lost = mu_machine_id_list_lost(&state, &core->scratch);
     /* It precedes both. */
     kept->remotes.is_present |= kept->superseded_index != 0 || kept->lost.count > 0;
