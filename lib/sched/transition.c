@@ -454,9 +454,10 @@ steps_restart(struct mu_sched *sched, struct mu_sched_resource *resource,
                     (next == MU_ROLE_PROMOTED && move->needs_promote));
         role = next;
     }
-    /* The stops elsewhere imply a start. Pacemaker really runs it if the instance is demoted. */
-    if (resource->role > resource->next_role && is_expected(resource, resource->assigned) &&
-        !(sched->flags & MU_SCHED_BARE)) {
+    /* The stops elsewhere imply a start. Pacemaker really runs it if the instance is demoted. One
+     * that is no longer promotable does need it, because its way to "started" includes a stop. */
+    if (resource->role == MU_ROLE_PROMOTED && resource->next_role == MU_ROLE_UNPROMOTED &&
+        is_expected(resource, resource->assigned) && !(sched->flags & MU_SCHED_BARE)) {
         start_on(sched, resource, resource->assigned, false);
     }
     resource->is_restarting = false;
