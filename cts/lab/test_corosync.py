@@ -15,6 +15,10 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from corosync_changes import CONF, KEY, NET, TOKEN, Changes  # noqa: E402
 from lab import Lab, LabTest, run_tests  # noqa: E402
 
+COMPETITOR = """import socket
+sender = socket.socket(type=socket.SOCK_DGRAM)
+while True: sender.sendto(b"", ("10.77.0.2", 5405))"""
+
 
 class ThreeNodes(Changes):
     arguments = (3, "--watchdog", "--remote", "1", *TOKEN)
@@ -114,6 +118,8 @@ class OtherKey(LabTest):
         self.lab.stop_daemon("node2")
         for pid in self.lab.processes("node2", "^[^ ]*corosync"):
             os.kill(pid, signal.SIGKILL)
+        # Like Corosync, this sender takes the rejections that node2 sends once per second.
+        self.lab.shell("node3", f"setsid timeout 10 python3 -c '{COMPETITOR}' </dev/null >/dev/null 2>&1 &")
         self.assertIn('"node2" is not powered off', self.done("cluster", "force-start", "--yes", node="node3").stderr)
 
 

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <netdb.h>
 #include <netinet/icmp6.h>
+#include <netinet/ip6.h>
 #include <netinet/ip_icmp.h>
 #include <poll.h>
 #include <stddef.h>
@@ -16,14 +17,20 @@
 #include "tools/common/cli/field.h"
 #include "tools/common/host/local_settings.h"
 
-/* Linux rejects one datagram per second, and the local Corosync competes for those rejections. */
+/* Linux rejects one datagram per second, and the local Corosync competes for those rejections.
+ * Root also sees the rejections that Corosync receives. */
 enum { ROUND_MS = 10, CONNECT_ROUNDS = 100, ROUNDS = 450 };
+
+/* Two IPv4 headers of the maximum size, with the ICMP and UDP headers. */
+enum { PACKET_SIZE = 2 * (60 + 8) };
 
 struct probe {
     const char *node;
     int stream_fd;
     int ping_fd;     /* Only root gets one. */
     int datagram_fd; /* -1 once a datagram was rejected. */
+    uint16_t port;
+    bool is_v4;
     bool is_up;
 };
 
@@ -67,13 +74,14 @@ static void
 probe_start(struct probes *probes, const char *node, const char *host, uint16_t port)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM, .ai_flags = AI_NUMERICSERV};
-    struct probe probe = {.node = node};
+    struct probe probe = {.node = node, .port = port};
     struct addrinfo *address = NULL;
 
     if (!*host ||
         getaddrinfo(host, mu_text_make(probes->arena, "%u", (unsigned)port), &hints, &address)) {
         return;
     }
+    probe.is_v4 = address->ai_family == AF_INET;
     probe.stream_fd = socket_connect(address, SOCK_STREAM, 0);
     probe.datagram_fd = socket_connect(address, SOCK_DGRAM, 0);
     probe.ping_fd = ping_send(address);
@@ -90,6 +98,45 @@ socket_close(int *fd)
     }
 }
 
+static size_t
+ipv4_header_size(const unsigned char *header)
+{
+    return (size_t)(header[0] & 0x0fU) * 4;
+}
+
+/* Whether an ICMP packet reports that the probed UDP port is closed. The report quotes the IP and
+ * UDP headers of the datagram. Only with IPv4 does the packet begin with its own IP header. */
+static bool
+is_rejection(const struct probe *probe, const unsigned char packet[PACKET_SIZE])
+{
+    const unsigned char *icmp = packet + (probe->is_v4 ? ipv4_header_size(packet) : 0);
+    const unsigned char *quoted = icmp + sizeof(struct icmphdr);
+    const unsigned char *udp =
+        quoted + (probe->is_v4 ? ipv4_header_size(quoted) : sizeof(struct ip6_hdr));
+    const bool is_closed =
+        probe->is_v4 ? icmp[0] == ICMP_DEST_UNREACH && icmp[1] == ICMP_PORT_UNREACH &&
+                           quoted[offsetof(struct iphdr, protocol)] == IPPROTO_UDP
+                     : icmp[0] == ICMP6_DST_UNREACH && icmp[1] == ICMP6_DST_UNREACH_NOPORT &&
+                           quoted[offsetof(struct ip6_hdr, ip6_nxt)] == IPPROTO_UDP;
+
+    return is_closed && (udp[2] << 8 | udp[3]) == probe->port;
+}
+
+/* Reads one packet. Returns whether there was one. */
+static bool
+icmp_receive(struct probe *probe)
+{
+    unsigned char packet[PACKET_SIZE] = {0};
+
+    if (probe->ping_fd < 0 || recv(probe->ping_fd, packet, sizeof(packet), 0) <= 0) {
+        return false;
+    }
+    if (is_rejection(probe, packet)) {
+        socket_close(&probe->datagram_fd);
+    }
+    return true;
+}
+
 /* Returns whether the node can still turn out to run Corosync. */
 static bool
 probe_advance(struct probe *probe, int round)
@@ -103,7 +150,7 @@ probe_advance(struct probe *probe, int round)
             (error == 0 || error == ECONNREFUSED);
         socket_close(&probe->stream_fd);
     }
-    probe->is_up |= probe->ping_fd >= 0 && recv(probe->ping_fd, &(char){0}, 1, 0) > 0;
+    probe->is_up |= icmp_receive(probe);
     if (!probe->is_up) {
         return round < CONNECT_ROUNDS;
     }
