@@ -113,7 +113,7 @@ class Setup(SetupTest):
         beta.run(alpha.run("cat /run/ssh"))
         alpha.wait(f"grep 'All nodes are online' /run/said && {runs}", "it runs again")
 
-        alpha.run("muster cluster destroy --all --yes")
+        self.assertIn('"beta" has stopped and is archiving', alpha.run("muster cluster destroy --all --yes"))
         for machine in alpha, beta:
             self.wait_destroyed(machine)
         self.refused(alpha, "muster cluster restore /root/b.tar", "confirmation required")

@@ -253,12 +253,14 @@ other_nodes_destroy(struct mu_tool *tool, const struct destroy *destroy)
 
     for (uint32_t i = 0; i < conf->nodes_count; i++) {
         const struct mu_ringconf_node *node = &conf->nodes[i];
+        const enum mu_setup_destroy_result result =
+            mu_setup_destroy_group_get_result(destroy->group, node->id);
         const char *cause;
 
         if (node == local) {
             continue;
         }
-        if (mu_setup_destroy_group_has_failed(destroy->group, node->id)) {
+        if (result == MU_SETUP_DESTROY_FAILED) {
             code = mu_tool_fail(tool,
                                 "node \"%s\" still has its cluster files: it was fenced or lost "
                                 "while the resources were stopping, or its command has failed; run "
@@ -268,10 +270,11 @@ other_nodes_destroy(struct mu_tool *tool, const struct destroy *destroy)
         }
         if (destroy->is_after_all &&
             mu_field_is_true(mu_live_node(destroy->status, node->name), "online")) {
-            mu_output_format("Node \"%s\" has stopped and is archiving its "
-                             "cluster files; see \"journalctl -u "
-                             "muster-destroy\" on that node.\n",
-                             node->name);
+            mu_output_format("Node \"%s\" %s; see \"journalctl -u muster-destroy\" on that node.\n",
+                             node->name,
+                             result == MU_SETUP_DESTROY_LEFT
+                                 ? "has stopped and is archiving its cluster files"
+                                 : "has not confirmed that it is archiving its cluster files");
             continue;
         }
         cause = mu_setup_peers_run_by_ssh(tool, node, "muster cluster destroy --yes --force");

@@ -151,10 +151,13 @@ mu_setup_destroy_group_leave(struct mu_setup_destroy_group *group, bool awaits_o
     (void)cpg_finalize(group->handle);
 }
 
-bool
-mu_setup_destroy_group_has_failed(const struct mu_setup_destroy_group *group, uint32_t id)
+enum mu_setup_destroy_result
+mu_setup_destroy_group_get_result(const struct mu_setup_destroy_group *group, uint32_t id)
 {
     const struct member *member = group ? find_member(group, id) : NULL;
 
-    return member && member->phase != LEFT;
+    if (!member) {
+        return MU_SETUP_DESTROY_UNKNOWN;
+    }
+    return member->phase == LEFT ? MU_SETUP_DESTROY_LEFT : MU_SETUP_DESTROY_FAILED;
 }

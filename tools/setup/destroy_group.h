@@ -24,7 +24,14 @@ void mu_setup_destroy_group_expect(struct mu_setup_destroy_group *group, uint32_
  * the other members a moment to do so. */
 void mu_setup_destroy_group_leave(struct mu_setup_destroy_group *group, bool awaits_others);
 
-/* Returns whether the command on node 'id' was expected or has joined, but has not left. */
-bool mu_setup_destroy_group_has_failed(const struct mu_setup_destroy_group *group, uint32_t id);
+enum mu_setup_destroy_result {
+    MU_SETUP_DESTROY_UNKNOWN, /* The command was not expected, and has not joined. */
+    MU_SETUP_DESTROY_FAILED,  /* It was expected or has joined, but has not left. */
+    MU_SETUP_DESTROY_LEFT,
+};
+
+/* Returns how far the command on node 'id' has come. */
+enum mu_setup_destroy_result
+mu_setup_destroy_group_get_result(const struct mu_setup_destroy_group *group, uint32_t id);
 
 #endif /* MU_TOOLS_SETUP_DESTROY_GROUP_H */
