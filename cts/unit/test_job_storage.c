@@ -6,8 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/panic.h"
 #include "cts/sim/sim.h"
+#include "procedure/drain_director.h"
 #include "replica/state.h"
 
 #define SECOND_US ((int64_t)1000000)
@@ -124,6 +126,37 @@ START_TEST(cold_start_finds_the_batches_that_were_stored_late)
 }
 END_TEST
 
+static bool
+has_step_with(const struct mu_sim_disk *disk, struct mu_span bytes)
+{
+    return MU_ANY(step, disk->steps, disk->steps_count,
+                  memmem(step->bytes.data, step->bytes.size, bytes.data, bytes.size));
+}
+
+/* Release 0.4 would skip such a step, and start the cluster with a different job table. */
+START_TEST(drain_is_never_stored_as_a_step)
+{
+    const struct mu_job_entry entry = mu_procedure_make_entry(
+        mu_drain_director_make_start(
+            mu_core_get_state(sim->nodes[2].core),
+            (struct mu_drain_record){.owner = 1, .node = "n3", .user = "root", .message = ""}),
+        &sim->world.arena);
+
+    /* The slow node stores the drain with the batches that it has missed. */
+    sim->nodes[SLOW].disk.slow_until_us = INT64_MAX;
+    submit(2, SECOND_US / 5);
+    mu_sim_procedure_submit(sim, 2, &entry);
+    submit_beside_slow_disk(2);
+    for (uint32_t node = 1; node <= NODES_COUNT; node++) {
+        const struct mu_sim_disk *disk = &sim->nodes[node].disk;
+
+        ck_assert_uint_eq(table_of(node)->procedures.drains_count, 1);
+        ck_assert_uint_gt(disk->steps_count, 0);
+        ck_assert(!has_step_with(disk, entry.update));
+    }
+}
+END_TEST
+
 START_TEST(series_with_only_manual_runs_is_forgotten)
 {
     const struct mu_job_entry entry = {.type = MU_JOB_ENTRY_SUBMIT,
@@ -176,6 +209,7 @@ main(void)
     tcase_set_timeout(tcase, 120);
     tcase_add_test(tcase, no_node_writes_the_table_for_a_batch);
     tcase_add_test(tcase, cold_start_finds_the_batches_that_were_stored_late);
+    tcase_add_test(tcase, drain_is_never_stored_as_a_step);
     tcase_add_test(tcase, series_with_only_manual_runs_is_forgotten);
     tcase_add_test(tcase, result_that_is_stored_late_keeps_its_time);
     suite_add_tcase(suite, tcase);

@@ -19,6 +19,7 @@
 #include "job/lost.h"
 #include "node/core_private.h"
 #include "node/restored.h"
+#include "replica/feature.h"
 #include "replica/remotes_saved.h"
 #include "replica/removed.h"
 #include "replica/ticket.h"
@@ -1036,6 +1037,16 @@ may_step(const struct mu_core *core)
            (record->steps.count < STEPS_MIN || record->steps_size < record->bytes.size);
 }
 
+/* An earlier release skips a batch that it cannot decode, but rejects such a record as damaged. So
+ * a step holds only batches that every reader of its record can decode. */
+static bool
+fits_step(struct mu_core *core, struct mu_span batch)
+{
+    return mu_apply_jobs_is_readable(
+        &core->scratch, batch,
+        core->state.writers.is_tracked ? MU_FEATURE_WRITERS : MU_FEATURE_LEVEL_MIN);
+}
+
 static void
 step_persist(struct mu_core *core, struct mu_core_step step)
 {
@@ -1071,7 +1082,8 @@ backlog_persist(struct mu_core *core)
         mu_backlog_batches_after(&core->storage.backlog, state, record->place.index);
 
     if (missed.count == 0 || record->is_superseded || record->place.epoch != state->epoch ||
-        !may_step(core) || (state->proposal.is_present && !state->proposal.is_jobs)) {
+        !may_step(core) || (state->proposal.is_present && !state->proposal.is_jobs) ||
+        MU_ANY(batch, missed.items, missed.count, !fits_step(core, *batch))) {
         return false;
     }
     missed.count--;
@@ -1239,7 +1251,7 @@ config_consider(struct mu_core *core)
         } else if (standing == STANDING_PROPOSED && is_promise_due(core)) {
             return true; /* Once the promise covers it, it counts in this epoch. */
         } else if (!is_held && standing == STANDING_IN_FORCE && core->state.proposal.is_jobs &&
-                   may_step(core)) {
+                   may_step(core) && fits_step(core, core->state.proposal.job_batch)) {
             proposal_step_persist(core);
             return false;
         } else if (!is_held) {

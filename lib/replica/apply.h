@@ -138,11 +138,13 @@ void mu_apply_jobs_commit(struct mu_apply *apply,
                           const struct mu_state_proposal *proposal);
 void mu_apply_jobs_reject(struct mu_apply *apply,
                           const struct mu_state_proposal *proposal);
-/* Applies a batch to a table that nobody looks at yet. */
 /* Removes the options of jobs from the table and from the pending entries. */
 void mu_apply_jobs_downgrade(struct mu_apply *apply);
+/* Applies a batch to a table that nobody looks at yet. */
 void mu_apply_jobs_replay(struct mu_jobs *jobs, struct mu_arena *arena,
                           struct mu_arena *scratch, struct mu_span bytes);
+/* Whether a release of feature level 'level' can decode the batch. */
+bool mu_apply_jobs_is_readable(struct mu_arena *scratch, struct mu_span bytes, uint32_t level);
 
 /* People may have moved the promoted role; its score goes with it. */
 void mu_apply_roles_moved(struct mu_apply *apply);

@@ -200,13 +200,17 @@ reporting_node_find(const struct mu_apply *apply, const struct mu_job_entry *ent
 }
 
 static bool
-is_unsupported(const struct mu_state *state, const struct mu_job_entry *entry)
+is_beyond_level(const struct mu_job_entry *entry, uint32_t level)
 {
-    const uint32_t level = mu_state_level(state);
-
     return (level < MU_FEATURE_PROCEDURE && mu_procedure_needs_feature_level(entry)) ||
            (level < MU_FEATURE_JOB_EXTENSIONS && mu_job_entry_has_extensions(entry)) ||
            (level < MU_FEATURE_DIRECTED_DRAIN && mu_procedure_is_drain_entry(entry));
+}
+
+static bool
+is_unsupported(const struct mu_state *state, const struct mu_job_entry *entry)
+{
+    return is_beyond_level(entry, mu_state_level(state));
 }
 
 /* An older member that has joined since the message was sent cannot decode it, so it must
@@ -568,6 +572,16 @@ mu_apply_jobs_replay(struct mu_jobs *jobs, struct mu_arena *arena, struct mu_are
     for (uint32_t i = 0; i < batch.body.entries_count; i++) {
         (void)mu_job_table_apply(jobs, arena, scratch, batch.epoch, &batch.body.entries[i]);
     }
+}
+
+bool
+mu_apply_jobs_is_readable(struct mu_arena *scratch, struct mu_span bytes, uint32_t level)
+{
+    struct batch batch = {0};
+
+    return mu_body_decode(scratch, bytes, batch_visit, &batch) &&
+           !MU_ANY(entry, batch.body.entries, batch.body.entries_count,
+                   is_beyond_level(entry, level));
 }
 
 /* A request of a procedure becomes one about job 0, which is refused. */
