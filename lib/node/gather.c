@@ -322,8 +322,10 @@ disk_is_newer(const struct mu_core *core, const struct mu_body_hello *disk,
     uint64_t known = mu_state_epoch_known(is_unpromised ? hot->promised_epoch : hot->state_epoch);
     uint64_t index = hot->state_index & ~MU_HELLO_PROPOSED;
     bool is_proposed = hot->state_index != index;
-    bool is_running = (hot->state_view & MU_HELLO_NO_QUORUM) == 0 &&
-                      !(is_unpromised && hellos_level(core) >= MU_FEATURE_SILENT_QUORUM);
+    /* Quorum can come from the Corosync of the node with that disk, before its daemon joins. */
+    bool is_running =
+        (hot->state_view & MU_HELLO_NO_QUORUM) == 0 &&
+        !((is_unpromised || hot->is_outvoted) && hellos_level(core) >= MU_FEATURE_SILENT_QUORUM);
 
     if (disk->durable_index <= index - (is_proposed ? 1 : 0)) {
         return false;
