@@ -148,7 +148,7 @@ is_node_well(struct mu_sim *sim, uint32_t node)
     if (mu_procedure_is_in_progress(state) || mu_sim_update_is_staged(sim) || self->downtime_us != 0) {
         return wait_for(sim, node, "a procedure");
     }
-    if (mu_sim_drill_has_override(sim, state)) {
+    if (mu_sim_drill_awaits_expiry(sim, state)) {
         return wait_for(sim, node, "the end of a drill's override (P4)");
     }
     if (mu_sim_drain_has_standby(sim, state)) {

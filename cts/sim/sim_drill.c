@@ -16,8 +16,9 @@ draw(struct mu_sim *sim, int64_t min, int64_t max)
     return mu_sim_world_draw(&sim->drill.prng, min, max);
 }
 
-bool
-mu_sim_drill_has_override(const struct mu_sim *sim, const struct mu_state *state)
+/* Only the overrides that expire by 'latest_ms' count. */
+static bool
+has_override(const struct mu_sim *sim, const struct mu_state *state, int64_t latest_ms)
 {
     struct mu_overrides overrides;
     struct mu_arena arena;
@@ -30,11 +31,25 @@ mu_sim_drill_has_override(const struct mu_sim *sim, const struct mu_state *state
     overrides = mu_override_list(&arena, state->config);
     for (uint32_t i = 0; i < overrides.count; i++) {
         for (size_t k = 0; k < sim->drill.expiries.count; k++) {
-            is_found |= overrides.items[i].until_ms == sim->drill.expiries.items[k];
+            is_found |= overrides.items[i].until_ms == sim->drill.expiries.items[k] &&
+                        overrides.items[i].until_ms <= latest_ms;
         }
     }
     mu_arena_done(&arena);
     return is_found;
+}
+
+/* A date from a clock that was ahead outlasts the run after that clock is corrected. */
+bool
+mu_sim_drill_awaits_expiry(const struct mu_sim *sim, const struct mu_state *state)
+{
+    const int64_t true_ms = mu_sim_node_wall_ms(sim, 1) - sim->nodes[1].wall_skew_ms;
+    const int64_t healed_ms = true_ms - (sim->world.now_us - sim->options.heal_us) / 1000;
+
+    return has_override(sim, state,
+                        sim->jobs.has_clock_jumped && !sim->drill.has_run_last
+                            ? healed_ms + MU_DRILL_LIFETIME_MS
+                            : INT64_MAX);
 }
 
 /* A move or a ban gets the first resource that can leave the origin. Returns whether any service
@@ -159,7 +174,7 @@ on_poll(struct mu_sim *sim, const struct mu_sim_event *event)
     if (!mu_procedure_has_drill(&state->jobs.procedures)) {
         if (mu_procedure_find_active(&state->jobs, state->wall_ms).kind == MU_PROCEDURE_NONE &&
             (mu_core_is_idle(sim->nodes[node].core) || draw(sim, 0, 7) == 0) &&
-            !mu_sim_drill_has_override(sim, state) &&
+            !has_override(sim, state, INT64_MAX) &&
             draw(sim, 0, 2 * (int64_t)sim->drill.owner) == 0) {
             drill_start(sim, node, state);
         }
@@ -218,7 +233,7 @@ mu_sim_drill_check(struct mu_sim *sim, const struct mu_state *state)
     }
     if (progress->stage == MU_DRILL_DONE &&
         outcomes[MU_DRILL_RELEASING].cause != MU_DRILL_CAUSE_REFUSED &&
-        mu_sim_drill_has_override(sim, state)) {
+        has_override(sim, state, INT64_MAX)) {
         mu_sim_fail(sim, "P4: a live drill has ended, and has left an override behind");
     }
 }

@@ -39,6 +39,7 @@ bool mu_sim_drill_advance(struct mu_sim *sim, const struct mu_state *state);
 /* Checks the state of a node after each message. */
 void mu_sim_drill_check(struct mu_sim *sim, const struct mu_state *state);
 
-bool mu_sim_drill_has_override(const struct mu_sim *sim, const struct mu_state *state);
+/* Returns whether an override of a drill remains that has to end before the run does. */
+bool mu_sim_drill_awaits_expiry(const struct mu_sim *sim, const struct mu_state *state);
 
 #endif /* MU_SIM_DRILL_H */
