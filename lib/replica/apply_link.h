@@ -68,6 +68,10 @@ void mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *for
 void mu_apply_remote_on_new_view(struct mu_apply *apply, const struct mu_body_view *view,
                                  uint64_t epoch_before, bool was_quorate);
 
+/* Assumes that an outdated voter has used the remote nodes and started the resources of its
+ * configuration. As after a cold start, the cluster then stops what has been removed since. */
+void mu_apply_remote_recheck_superseded(struct mu_apply *apply);
+
 /* An executor might have instructed 'node', unknown to the state, not to reset itself: if it had a
  * reason to, the lease of the node is no proof any more. */
 void mu_apply_remote_clear_unreliable_lease(struct mu_apply *apply, struct mu_state_node *node);

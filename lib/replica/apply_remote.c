@@ -14,6 +14,7 @@
 #include "replica/earlier.h"
 #include "replica/fence.h"
 #include "replica/guest_record.h"
+#include "replica/remotes_saved.h"
 #include "replica/removed.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
@@ -653,6 +654,25 @@ removed_nodes_restore(struct mu_apply *apply)
         mu_apply_touch(apply);
     }
     mu_arena_done(&arena);
+}
+
+void
+mu_apply_remote_recheck_superseded(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+    const struct mu_config *superseded =
+        mu_removed_load_superseded(state, apply->scratch, state->superseded_index);
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+
+        if (node->is_remote && (node->state == MU_NODE_STATE_DOWN || mu_remotes_was_down(node))) {
+            node_set_unknown(state, node);
+            node->has_run = mu_remotes_saved_is_disabled_since(state, superseded, node->name);
+        }
+    }
+    removed_nodes_restore(apply);
+    mu_removed_presume_everywhere(state);
 }
 
 /* A joiner of release 0.2 has not received these. */

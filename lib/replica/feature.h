@@ -180,6 +180,8 @@ enum {
     /* Each node reports the progress of "cluster destroy --all"; see tools/setup/destroy_group.h.
      */
     MU_FEATURE_DESTROY_GROUP = 10,
+    /* A removed remote node is checked again if an outdated partition might have used it. */
+    MU_FEATURE_MISSED_REMOVAL = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

@@ -59,6 +59,13 @@ is_enabled(const struct mu_state *state, const struct mu_config *config, const c
            !mu_lookup_is_disabled(config, entry->connection, state->wall_ms);
 }
 
+bool
+mu_remotes_saved_is_disabled_since(const struct mu_state *state, const struct mu_config *superseded,
+                                   const char *name)
+{
+    return is_enabled(state, superseded, name) && !is_enabled(state, state->config, name);
+}
+
 void
 mu_remotes_saved_restore(struct mu_apply *apply, const struct mu_remotes_saved *kept,
                          const struct mu_config *superseded)
@@ -69,8 +76,7 @@ mu_remotes_saved_restore(struct mu_apply *apply, const struct mu_remotes_saved *
         struct mu_state_node *node = mu_state_get_node(state, kept->down_ids[i]);
 
         if (node && node->is_remote && !mu_safety_has_runs(state, node->id) &&
-            (!is_enabled(state, superseded, node->name) ||
-             is_enabled(state, state->config, node->name))) {
+            !mu_remotes_saved_is_disabled_since(state, superseded, node->name)) {
             node->has_run = false; /* See mu_remotes_was_down(). */
         }
     }

@@ -28,6 +28,10 @@ size_t mu_remotes_saved_size(const struct mu_remotes_saved *kept);
 
 void mu_remotes_saved_visit(struct mu_archive *archive, struct mu_remotes_saved *kept);
 
+/* Returns whether 'superseded' enables the connection 'name', but the configuration does not. */
+bool mu_remotes_saved_is_disabled_since(const struct mu_state *state,
+                                        const struct mu_config *superseded, const char *name);
+
 /* Applies 'kept' to the rows of a cold start. 'superseded' is from mu_removed_load_superseded(): a
  * node that only it enables might have been used, and would not be tried, so it is not down. */
 void mu_remotes_saved_restore(struct mu_apply *apply, const struct mu_remotes_saved *kept,

@@ -893,7 +893,7 @@ mu_removed_load_superseded(struct mu_state *state, struct mu_arena *scratch, uin
 }
 
 void
-mu_removed_presume_at_cold_start(struct mu_state *state)
+mu_removed_presume_everywhere(struct mu_state *state)
 {
     struct origin origin;
 

@@ -69,9 +69,9 @@ bool mu_removed_check_size_limit(const struct mu_state *state, const struct mu_c
 /* At a cold start, completes the list in the stored 'state' from the revision log. */
 void mu_removed_load(struct mu_state *state, struct mu_arena *scratch);
 
-/* At a cold start, lists again what was removed after 'index', because a partition has run on with
- * the configuration of that time. Returns that configuration on 'scratch', or null if it is the
- * current one or the log lacks it. */
+/* Lists again what was removed after 'index', because a partition has run on with the configuration
+ * of that time. Returns that configuration on 'scratch', or null if it is the current one or the
+ * log lacks it. */
 const struct mu_config *mu_removed_load_superseded(struct mu_state *state, struct mu_arena *scratch,
                                                    uint64_t index);
 
@@ -90,8 +90,9 @@ bool mu_removed_has_agent(const struct mu_state_removed *removed,
 bool mu_removed_is_former_agent(const struct mu_state *state,
                                 const struct mu_state_removed *removed);
 
-/* Call it with the first view: the listed resources are probed on all nodes. */
-void mu_removed_presume_at_cold_start(struct mu_state *state);
+/* Call it with the first view, or if the history has a gap: the listed resources are probed on all
+ * nodes. */
+void mu_removed_presume_everywhere(struct mu_state *state);
 
 /* A removed resource may have arrived on 'node' by a live migration. 'like' is a copy of
  * its last record there, or else on another node. */

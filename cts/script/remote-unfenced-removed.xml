@@ -1,0 +1,17 @@
+<configuration>
+  <crm_config>
+    <cluster_property_set id="options">
+      <nvpair id="option" name="stonith-enabled" value="false"/>
+    </cluster_property_set>
+  </crm_config>
+  <nodes/>
+  <resources>
+    <primitive id="fence" class="stonith" type="fence_sim">
+      <instance_attributes id="fence-params">
+        <nvpair id="fence-hosts" name="pcmk_host_list" value="n1 n2 n3 r1"/>
+      </instance_attributes>
+    </primitive>
+  </resources>
+  <constraints>
+  </constraints>
+</configuration>
