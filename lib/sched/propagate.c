@@ -1421,6 +1421,42 @@ repeated_promotions_drop(struct mu_sched *sched)
     }
 }
 
+/* Orders 'promote' after the actions that end the promoted role of 'resource' or its children. */
+static void
+demotions_await(struct mu_sched *sched, const struct mu_sched_resource *resource,
+                struct mu_sched_action *promote)
+{
+    for (uint32_t i = 0; i < resource->children_count; i++) {
+        demotions_await(sched, resource->children[i], promote);
+    }
+    for (struct mu_sched_action *down = resource->actions; down; down = down->next) {
+        if (resource->role == MU_ROLE_PROMOTED &&
+            (is_planned(down, MU_VERB_DEMOTE) || is_planned(down, MU_VERB_STOP))) {
+            (void)mu_order_edge(sched, down, promote, MU_ORDER_ORDERED);
+        }
+    }
+}
+
+/* A promotion follows the demotions only through the "promote" action of its clone. An ordering can
+ * block that action without blocking the instances, which would allow two promoted instances. */
+static void
+promotions_order(struct mu_sched *sched)
+{
+    for (size_t i = 0; i < sched->actions.count; i++) {
+        struct mu_sched_action *promote = sched->actions.items[i];
+        const struct mu_sched_resource *clone =
+            is_planned(promote, MU_VERB_PROMOTE) && !promote->in_flight ? promote->resource : NULL;
+
+        while (clone && clone->kind != MU_RESOURCE_CLONE) {
+            clone = clone->parent;
+        }
+        if (clone &&
+            !mu_action_will_run(mu_action_find(clone, mu_key(MU_VERB_PROMOTE), MU_STATE_NONE))) {
+            demotions_await(sched, clone, promote);
+        }
+    }
+}
+
 void
 mu_propagate_run(struct mu_sched *sched)
 {
@@ -1456,4 +1492,5 @@ mu_propagate_run(struct mu_sched *sched)
     if (!(sched->flags & MU_SCHED_BARE)) {
         repeated_promotions_drop(sched);
     }
+    promotions_order(sched);
 }
