@@ -199,14 +199,29 @@ live_make(struct mu_arena *arena, const struct mu_snapshot *file)
     return live;
 }
 
-/* Returns the number of plans. */
+static unsigned
+locks_count(const struct mu_status *status)
+{
+    unsigned count = 0;
+
+    for (uint32_t i = 0; i < status->nodes_count; i++) {
+        for (uint32_t k = 0; k < status->nodes[i].resources_count; k++) {
+            count += status->nodes[i].resources[k].shutdown_lock_ms != 0;
+        }
+    }
+    return count;
+}
+
+/* Returns the number of plans. A cluster locks a resource to one node, but a file can record
+ * several locks, and a plan releases only one of them. */
 static unsigned
 settled_check(struct look *look, const struct mu_snapshot *now)
 {
+    const unsigned plans_max = SETTLED_PLANS_MAX + locks_count(now->status);
     unsigned plans = 0;
 
     for (; plan_check(look, time_advance(look->arena, now), 0) && !is_quiet(look->plan); plans++) {
-        if (plans == SETTLED_PLANS_MAX) {
+        if (plans == plans_max) {
             left_tell(look, now, look->plan, plans);
             break;
         }
