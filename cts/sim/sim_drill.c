@@ -16,9 +16,8 @@ draw(struct mu_sim *sim, int64_t min, int64_t max)
     return mu_sim_world_draw(&sim->drill.prng, min, max);
 }
 
-/* Only the overrides that expire by 'latest_ms' count. */
 static bool
-has_override(const struct mu_sim *sim, const struct mu_state *state, int64_t latest_ms)
+has_override(const struct mu_sim *sim, const struct mu_state *state, bool includes_late)
 {
     struct mu_overrides overrides;
     struct mu_arena arena;
@@ -31,25 +30,20 @@ has_override(const struct mu_sim *sim, const struct mu_state *state, int64_t lat
     overrides = mu_override_list(&arena, state->config);
     for (uint32_t i = 0; i < overrides.count; i++) {
         for (size_t k = 0; k < sim->drill.expiries.count; k++) {
-            is_found |= overrides.items[i].until_ms == sim->drill.expiries.items[k] &&
-                        overrides.items[i].until_ms <= latest_ms;
+            const struct mu_sim_drill_expiry *expiry = &sim->drill.expiries.items[k];
+
+            is_found |= overrides.items[i].until_ms == expiry->until_ms &&
+                        (includes_late || !expiry->is_late);
         }
     }
     mu_arena_done(&arena);
     return is_found;
 }
 
-/* A date from a clock that was ahead outlasts the run after that clock is corrected. */
 bool
 mu_sim_drill_awaits_expiry(const struct mu_sim *sim, const struct mu_state *state)
 {
-    const int64_t true_ms = mu_sim_node_wall_ms(sim, 1) - sim->nodes[1].wall_skew_ms;
-    const int64_t healed_ms = true_ms - (sim->world.now_us - sim->options.heal_us) / 1000;
-
-    return has_override(sim, state,
-                        sim->jobs.has_clock_jumped && !sim->drill.has_run_last
-                            ? healed_ms + MU_DRILL_LIFETIME_MS
-                            : INT64_MAX);
+    return has_override(sim, state, false);
 }
 
 /* A move or a ban gets the first resource that can leave the origin. Returns whether any service
@@ -174,8 +168,7 @@ on_poll(struct mu_sim *sim, const struct mu_sim_event *event)
     if (!mu_procedure_has_drill(&state->jobs.procedures)) {
         if (mu_procedure_find_active(&state->jobs, state->wall_ms).kind == MU_PROCEDURE_NONE &&
             (mu_core_is_idle(sim->nodes[node].core) || draw(sim, 0, 7) == 0) &&
-            !has_override(sim, state, INT64_MAX) &&
-            draw(sim, 0, 2 * (int64_t)sim->drill.owner) == 0) {
+            !has_override(sim, state, true) && draw(sim, 0, 2 * (int64_t)sim->drill.owner) == 0) {
             drill_start(sim, node, state);
         }
     } else if (draw(sim, 0, 60) == 0) {
@@ -216,13 +209,17 @@ mu_sim_drill_check(struct mu_sim *sim, const struct mu_state *state)
 {
     const struct mu_drill_progress *progress = &state->jobs.procedures.drill.progress;
     const struct mu_drill_outcome *outcomes = progress->outcomes;
+    const int64_t true_ms = mu_sim_node_wall_ms(sim, 1) - sim->nodes[1].wall_skew_ms;
 
     if (state->jobs.procedures.drill.owner != sim->drill.owner ||
         progress->serial <= sim->drill.serial) {
         return;
     }
     sim->drill.serial = progress->serial;
-    *mu_vec_add(&sim->world.arena, &sim->drill.expiries) = progress->until_ms;
+    *mu_vec_add(&sim->world.arena, &sim->drill.expiries) = (struct mu_sim_drill_expiry){
+        .until_ms = progress->until_ms,
+        .is_late =
+            sim->jobs.has_clock_jumped && progress->until_ms > true_ms + MU_DRILL_LIFETIME_MS};
     mu_check_repeats_note_change(sim);
     mu_sim_story_tell(sim, 0, "the live drill is in stage %d; causes %d %d %d %d",
                       (int)progress->stage, (int)outcomes[MU_DRILL_LEAVING].cause,
@@ -233,7 +230,7 @@ mu_sim_drill_check(struct mu_sim *sim, const struct mu_state *state)
     }
     if (progress->stage == MU_DRILL_DONE &&
         outcomes[MU_DRILL_RELEASING].cause != MU_DRILL_CAUSE_REFUSED &&
-        has_override(sim, state, INT64_MAX)) {
+        has_override(sim, state, true)) {
         mu_sim_fail(sim, "P4: a live drill has ended, and has left an override behind");
     }
 }

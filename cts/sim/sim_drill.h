@@ -17,13 +17,18 @@
 struct mu_sim;
 struct mu_state;
 
+struct mu_sim_drill_expiry {
+    int64_t until_ms;
+    bool is_late; /* A clock that was ahead has set it, so it can outlast the run. */
+};
+
 struct mu_sim_drill {
     struct mu_prng prng;
-    uint64_t owner;           /* Of the newest drill; counts from 1. */
-    uint32_t fence_target;    /* The node that its command has yet to fence, or 0. */
-    uint32_t serial;          /* Of its newest step that was checked. */
-    bool has_run_last;        /* mu_sim_drill_advance() has started its drill. */
-    MU_VEC(int64_t) expiries; /* Of the overrides of all drills. */
+    uint64_t owner;        /* Of the newest drill; counts from 1. */
+    uint32_t fence_target; /* The node that its command has yet to fence, or 0. */
+    uint32_t serial;       /* Of its newest step that was checked. */
+    bool has_run_last;     /* mu_sim_drill_advance() has started its drill. */
+    MU_VEC(struct mu_sim_drill_expiry) expiries; /* Of the overrides of all drills. */
 };
 
 void mu_sim_drill_init(struct mu_sim *sim);
