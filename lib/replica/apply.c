@@ -196,6 +196,24 @@ set_wall_clock(struct mu_apply *apply, int64_t wall_ms)
     }
 }
 
+/* Without fencing, an outdated voter can start resources, and no epoch records that. */
+static bool
+could_outdated_voter_run(const struct mu_state *state)
+{
+    return state->superseded_index != 0 && state->config &&
+           !state->config->options.fencing_enabled &&
+           mu_state_level(state) >= MU_FEATURE_MISSED_REMOVAL;
+}
+
+void
+mu_apply_recheck_superseded(struct mu_apply *apply)
+{
+    if (could_outdated_voter_run(apply->state) && !mu_apply_has_unfenced_voter(apply->state)) {
+        mu_apply_remote_recheck_superseded(apply);
+        apply->state->superseded_index = 0;
+    }
+}
+
 /* Cluster time moves; what was due by it happens, in the same order on every
  * node. */
 static void
@@ -250,6 +268,7 @@ tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
                                 "period");
         }
     }
+    mu_apply_recheck_superseded(apply);
     mu_apply_remote_tick(apply, body, elapsed_ms);
     mu_dampen_tick(apply);
     mu_unproven_on_tick(state);
@@ -520,7 +539,8 @@ mu_apply_completeness(struct mu_apply *apply)
     for (uint32_t i = 0; i < state->members_count; i++) {
         promised += state->members[i].has_promised ? 1 : 0;
     }
-    if (state->superseded_index != 0 && !mu_apply_has_unfenced_voter(state)) {
+    if (state->superseded_index != 0 && !mu_apply_has_unfenced_voter(state) &&
+        !could_outdated_voter_run(state)) {
         state->superseded_index = 0;
     }
     is_majority = promised >= mu_state_majority(state);

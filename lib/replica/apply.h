@@ -146,6 +146,10 @@ void mu_apply_jobs_replay(struct mu_jobs *jobs, struct mu_arena *arena,
 /* Whether a release of feature level 'level' can decode the batch. */
 bool mu_apply_jobs_is_readable(struct mu_arena *scratch, struct mu_span bytes, uint32_t level);
 
+/* Once all outdated voters have returned or are down, looks for what they have left on remote nodes.
+ * It can add nodes, so only a view and a TICK call it: no caller holds a pointer to a node then. */
+void mu_apply_recheck_superseded(struct mu_apply *apply);
+
 /* People may have moved the promoted role; its score goes with it. */
 void mu_apply_roles_moved(struct mu_apply *apply);
 

@@ -263,7 +263,7 @@ node_mark_down_or_unclean(struct mu_apply *apply, struct mu_state_node *node, co
 {
     const struct mu_config *config = apply->state->config;
     /* Without fencing an unclean remote node holds nothing up, and is shown as what it is. */
-    bool is_trusted = config && (!config->options.startup_fencing ||
+    bool is_trusted = config && (!config->options.startup_fencing || node->remote.is_suspected ||
                                  (!config->options.fencing_enabled && is_guest(node)));
 
     if (mu_remotes_was_down(node) || (node->state == MU_NODE_STATE_UNKNOWN && is_trusted)) {

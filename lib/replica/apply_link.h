@@ -68,8 +68,8 @@ void mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *for
 void mu_apply_remote_on_new_view(struct mu_apply *apply, const struct mu_body_view *view,
                                  uint64_t epoch_before, bool was_quorate);
 
-/* Assumes that an outdated voter has used the remote nodes and started the resources of its
- * configuration. As after a cold start, the cluster then stops what has been removed since. */
+/* Assumes that an outdated voter has used the remote nodes of its configuration. The cluster tries
+ * to connect to them again, and stops what must no longer run there. */
 void mu_apply_remote_recheck_superseded(struct mu_apply *apply);
 
 /* An executor might have instructed 'node', unknown to the state, not to reset itself: if it had a

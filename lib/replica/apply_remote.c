@@ -279,7 +279,7 @@ node_set_unknown(struct mu_state *state, struct mu_state_node *node)
     container_attribute_set(state, node);
     node->state = MU_NODE_STATE_UNKNOWN;
     node->since_ms = state->wall_ms;
-    node->was_fenced = node->remote.has_shut_down = false;
+    node->was_fenced = node->remote.has_shut_down = node->remote.is_suspected = false;
     node->has_run = true;
     node->remote.is_unprobed = true;
     node->remote.failed_ms = state->time_ms;
@@ -622,7 +622,7 @@ mu_apply_remote_mark_untracked_unclean(struct mu_apply *apply, struct mu_span xm
 /* A node whose connection was removed before it was empty might still run anything. If the log of
  * revisions no longer records its kind, it needs the proof that a remote node needs. */
 static void
-removed_nodes_restore(struct mu_apply *apply)
+removed_nodes_restore(struct mu_apply *apply, bool is_suspected)
 {
     struct mu_state *state = apply->state;
     const struct mu_config *config = NULL;
@@ -651,6 +651,7 @@ removed_nodes_restore(struct mu_apply *apply)
                                          config->resources[entry->container].id);
         }
         node_set_unknown(state, node);
+        node->remote.is_suspected = is_suspected;
         mu_apply_touch(apply);
     }
     mu_arena_done(&arena);
@@ -669,10 +670,12 @@ mu_apply_remote_recheck_superseded(struct mu_apply *apply)
         if (node->is_remote && (node->state == MU_NODE_STATE_DOWN || mu_remotes_was_down(node))) {
             node_set_unknown(state, node);
             node->has_run = mu_remotes_saved_is_disabled_since(state, superseded, node->name);
+            node->remote.is_suspected = true;
+            mu_apply_touch(apply);
         }
     }
-    removed_nodes_restore(apply);
-    mu_removed_presume_everywhere(state);
+    removed_nodes_restore(apply, true);
+    mu_removed_presume_on_disconnected(state);
 }
 
 /* A joiner of release 0.2 has not received these. */
@@ -708,6 +711,7 @@ mu_apply_remote_on_new_view(struct mu_apply *apply, const struct mu_body_view *v
         struct mu_state_node *node = &state->nodes[i];
 
         node->remote.has_shut_down &= mu_state_level(state) >= MU_FEATURE_REMOTE_SHUTDOWN;
+        node->remote.is_suspected &= mu_state_level(state) >= MU_FEATURE_MISSED_REMOVAL;
         if (node->executor_id != 0 && (has_missed || view->was_away)) {
             mu_apply_link_loss(apply, node,
                                &(struct mu_link_loss){.cause = MU_LINK_CAUSE_EXECUTOR,
@@ -730,7 +734,7 @@ mu_apply_remote_on_new_view(struct mu_apply *apply, const struct mu_body_view *v
     }
     nodes_sync_with_config(apply, view->is_cold ? SUSPECTS_ALL : SUSPECTS_NONE);
     if (view->is_cold) {
-        removed_nodes_restore(apply);
+        removed_nodes_restore(apply, false);
     }
     if (mu_state_level(state) < MU_FEATURE_RULES_0_3) {
         feature_level_downgrade(state);

@@ -244,17 +244,6 @@ unclean_voters_doubt(struct mu_state *state, const struct mu_body_view *view, ui
     }
 }
 
-/* Without fencing, nothing has stopped a voter with an older configuration from starting resources,
- * unless this partition has kept the quorum to itself. No epoch records what that voter did. */
-static bool
-could_outdated_voter_have_run(const struct mu_state *state, bool had_sole_quorum)
-{
-    return state->superseded_index != 0 && state->is_quorate && state->config &&
-           !state->config->options.fencing_enabled &&
-           (!had_sole_quorum || state->config->options.quorum_policy == MU_QUORUM_IGNORE) &&
-           mu_state_level(state) >= MU_FEATURE_MISSED_REMOVAL;
-}
-
 /* Clears what the level of the members does not encode: a joiner has not received it, so
  * the replicas would differ once the level rises. */
 static void
@@ -373,7 +362,6 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     bool is_new_epoch = view->epoch != state->epoch;
     bool was_quorate = state->is_quorate;
     bool could_complete = was_quorate && mu_apply_may_complete(state);
-    bool had_sole_quorum = mu_remotes_has_sole_quorum(state) && !view->was_away;
     bool was_paused = mu_remotes_count_unreachable(state).is_paused;
 
     state->position++;
@@ -418,9 +406,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
         mu_apply_link_fencing_resumed(apply);
     }
     if (view->is_cold) {
-        mu_removed_presume_everywhere(state);
-    } else if (could_outdated_voter_have_run(state, had_sole_quorum)) {
-        mu_apply_remote_recheck_superseded(apply);
+        mu_removed_presume_at_cold_start(state);
     }
     if (view->was_away) {
         others_doubt(state);
@@ -434,6 +420,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
     }
     mu_fence_reassign(apply);
     state->is_unconfirmed = view->is_cold || mu_apply_is_unconfirmed(state, level_before);
+    mu_apply_recheck_superseded(apply);
     mu_apply_completeness(apply);
     view_trace(apply, view);
     mu_apply_touch(apply);

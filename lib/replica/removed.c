@@ -331,6 +331,18 @@ mu_removed_presume_next_agent(struct mu_state *state, const struct mu_state_hist
     return false;
 }
 
+static void
+presume_active_if_unknown(struct origin *origin, struct mu_state *state,
+                          const struct mu_state_node *node, const struct mu_state_removed *removed)
+{
+    const struct mu_state_history row = history_key_make(removed, node);
+    const struct mu_state_history *last = mu_state_find_history(state, &row);
+
+    if (node_may_run_resources(node) && !is_history_reliable(state, node, last)) {
+        presume_active(origin, state, node, first_agent_find(state, node->id, removed), last);
+    }
+}
+
 /* The resource counts as active wherever its state is unknown, so that it is stopped. */
 static void
 presume_active_where_unknown(struct origin *origin, struct mu_state *state,
@@ -342,13 +354,7 @@ presume_active_where_unknown(struct origin *origin, struct mu_state *state,
         return; /* It is still probed. */
     }
     for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const struct mu_state_node *node = &state->nodes[i];
-        struct mu_state_history row = history_key_make(removed, node);
-        const struct mu_state_history *last = mu_state_find_history(state, &row);
-
-        if (node_may_run_resources(node) && !is_history_reliable(state, node, last)) {
-            presume_active(origin, state, node, first_agent_find(state, node->id, removed), last);
-        }
+        presume_active_if_unknown(origin, state, &state->nodes[i], removed);
     }
 }
 
@@ -893,7 +899,7 @@ mu_removed_load_superseded(struct mu_state *state, struct mu_arena *scratch, uin
 }
 
 void
-mu_removed_presume_everywhere(struct mu_state *state)
+mu_removed_presume_at_cold_start(struct mu_state *state)
 {
     struct origin origin;
 
@@ -902,6 +908,30 @@ mu_removed_presume_everywhere(struct mu_state *state)
     for (uint32_t i = 0; i < state->removed_count; i++) {
         if (!mu_removed_is_connection(state, &state->removed[i])) {
             presume_active_where_unknown(&origin, state, &state->removed[i]);
+        }
+    }
+    mu_arena_done(&origin.arena);
+}
+
+void
+mu_removed_presume_on_disconnected(struct mu_state *state)
+{
+    struct origin origin;
+
+    former_config_init(&origin, state);
+    for (uint32_t i = 0; i < state->removed_count; i++) {
+        const struct mu_state_removed *removed = &state->removed[i];
+
+        if (mu_removed_is_connection(state, removed) ||
+            !mu_removed_is_unconfigured(state, removed->resource)) {
+            continue;
+        }
+        for (uint32_t k = 0; k < state->nodes_count; k++) {
+            const struct mu_state_node *node = &state->nodes[k];
+
+            if (node->is_remote && node->executor_id == 0) {
+                presume_active_if_unknown(&origin, state, node, removed);
+            }
         }
     }
     mu_arena_done(&origin.arena);

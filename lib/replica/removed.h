@@ -90,9 +90,11 @@ bool mu_removed_has_agent(const struct mu_state_removed *removed,
 bool mu_removed_is_former_agent(const struct mu_state *state,
                                 const struct mu_state_removed *removed);
 
-/* Call it with the first view, or if the history has a gap: the listed resources are probed on all
- * nodes. */
-void mu_removed_presume_everywhere(struct mu_state *state);
+/* Call it with the first view: the listed resources are probed on all nodes. */
+void mu_removed_presume_at_cold_start(struct mu_state *state);
+
+/* The same for only the remote nodes that no member is connected to. */
+void mu_removed_presume_on_disconnected(struct mu_state *state);
 
 /* A removed resource may have arrived on 'node' by a live migration. 'like' is a copy of
  * its last record there, or else on another node. */

@@ -72,6 +72,7 @@ struct mu_state_remote {
     bool is_unprobed;          /* Its history was discarded, and probes are outstanding. */
     bool is_released;          /* A user has exempted it from the fencing pause. */
     bool has_shut_down;        /* Its last link ended with a clean shutdown. */
+    bool is_suspected;         /* While it is unknown: it is down if it cannot be reached. */
     bool is_condemned;         /* It is fenced although it was reachable. */
     uint64_t kept_serial;      /* 'kept_serial' of the state when it was last connected anew. */
     int64_t lease_ms;          /* The lease that its executor is to grant; 0: disarm it. */

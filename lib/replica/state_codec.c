@@ -658,6 +658,13 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
     if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_PAUSE)) {
         mu_archive_u32(archive, &state->pause_ms);
     }
+    if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_MISSED_REMOVAL)) {
+        for (uint32_t i = 0; i < state->nodes_count; i++) {
+            if (state->nodes[i].is_remote) {
+                mu_archive_bool(archive, &state->nodes[i].remote.is_suspected);
+            }
+        }
+    }
     if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_SILENT_QUORUM)) {
         mu_archive_u64(archive, &state->complete_view);
         mu_archive_bool(archive, &state->is_unconfirmed);
