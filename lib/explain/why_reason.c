@@ -397,6 +397,7 @@ where_text(const struct mu_why *why, const struct mu_plan_reason *reason, const 
     uint32_t end = why->plan->instances_count;
     struct mu_text_buffer nodes;
     uint32_t count = 0;
+    bool can_run = false;
 
     if (mu_why_part(why, reason->other) == reason->other) {
         first = reason->other; /* A primitive: nothing is inside it. */
@@ -412,6 +413,7 @@ where_text(const struct mu_why *why, const struct mu_plan_reason *reason, const 
             continue;
         }
         last = one;
+        can_run |= one->outcome == one->node;
         if (count < NODES_TOLD_MAX) {
             mu_text_buffer_add(&nodes, "%s%s", count > 0 ? ", " : "",
                                node_name(why, one->node));
@@ -429,11 +431,11 @@ where_text(const struct mu_why *why, const struct mu_plan_reason *reason, const 
         return mu_text_make(why->arena, "which is placed on %s but cannot %s",
                             nodes.data, is_promoted ? "be promoted" : "start");
     }
-    if (count == 1 && last->outcome != last->node) {
-        return mu_text_make(why->arena, "which is placed on %s but cannot run there", nodes.data);
-    }
     if (count > NODES_TOLD_MAX) {
         mu_text_buffer_add(&nodes, " and %u more", count - NODES_TOLD_MAX);
+    }
+    if (!can_run) {
+        return mu_text_make(why->arena, "which is placed on %s but cannot run there", nodes.data);
     }
     return mu_text_make(why->arena, "%s on %s", verb, nodes.data);
 }

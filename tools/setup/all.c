@@ -89,7 +89,7 @@ incomplete_stop_report(struct mu_tool *tool, const struct mu_ringconf *conf, boo
     for (uint32_t i = 0; i < conf->nodes_count; i++) {
         if (!is_in_list(tool, running, conf->nodes[i].name)) {
             mu_text_buffer_add(&others, "%s%s",
-                               others.length ? ", " : ", and is down or unreachable on ",
+                               others.length ? ", " : ", and no longer answers on ",
                                conf->nodes[i].name);
         }
     }

@@ -335,7 +335,7 @@ mixture_warn(struct reader *reader, const char *digits)
     if (is_data) {
         mu_tool_warn(
             reader->tool,
-            "the output includes what the tasks wrote to standard error; for the data alone, redirect that in the job, or use \"muster job map\"");
+            "the output combines standard output and standard error; if the tasks write to standard error, redirect it in the job, or use \"muster job map\"");
     }
 }
 

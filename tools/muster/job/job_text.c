@@ -118,7 +118,7 @@ mu_job_text_run_result(struct mu_tool *tool, const json_t *job, const json_t *en
 {
     const char *text = mu_field_text(end, "text");
     long long code = mu_field_number(end, "code");
-    const char *how = "lost when its node failed";
+    const char *how = "lost when its node went down";
 
     if (mu_field_text_equals(end, "how", "exited")) {
         how = code == 0 ? "done" : mu_text_make(&tool->arena, "failed with exit status %lld", code);
