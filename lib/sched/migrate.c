@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "sched/action.h"
 #include "sched/explain.h"
 #include "sched/order.h"
@@ -27,6 +28,17 @@ mu_migrate_abort_dangling(struct mu_sched *sched,
     }
 }
 
+/* The agent cannot tell anonymous instances apart. A live migration stops its source last, so it
+ * would stop the instance that has started there meanwhile. */
+static bool
+is_replaced_on(const struct mu_sched *sched, const struct mu_sched_resource *resource,
+               uint32_t node)
+{
+    return !(sched->flags & MU_SCHED_BARE) && !resource->is_unique &&
+           MU_ANY(other, sched->resources.items, sched->resources.count,
+                  (*other)->config == resource->config && (*other)->assigned == node);
+}
+
 bool
 mu_migrate_is_possible(const struct mu_sched *sched,
                        const struct mu_sched_resource *resource,
@@ -35,7 +47,8 @@ mu_migrate_is_possible(const struct mu_sched *sched,
     return resource->traits->allows_migrate && !resource->may_not_migrate &&
            resource->is_managed && !resource->is_failed &&
            !resource->is_start_pending && !sched->nodes[current].is_unclean &&
-           !sched->nodes[resource->assigned].is_unclean;
+           !sched->nodes[resource->assigned].is_unclean &&
+           !is_replaced_on(sched, resource, current);
 }
 
 void
