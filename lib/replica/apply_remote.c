@@ -711,7 +711,11 @@ mu_apply_remote_on_new_view(struct mu_apply *apply, const struct mu_body_view *v
         struct mu_state_node *node = &state->nodes[i];
 
         node->remote.has_shut_down &= mu_state_level(state) >= MU_FEATURE_REMOTE_SHUTDOWN;
-        node->remote.is_suspected &= mu_state_level(state) >= MU_FEATURE_MISSED_REMOVAL;
+        /* An earlier release would keep it as unclean if it is unreachable. */
+        if (node->remote.is_suspected && mu_state_level(state) < MU_FEATURE_MISSED_REMOVAL) {
+            node->remote.is_suspected = false;
+            node->has_run &= node->state != MU_NODE_STATE_UNKNOWN;
+        }
         if (node->executor_id != 0 && (has_missed || view->was_away)) {
             mu_apply_link_loss(apply, node,
                                &(struct mu_link_loss){.cause = MU_LINK_CAUSE_EXECUTOR,
