@@ -69,6 +69,7 @@ REGRESSIONS = (
     901014253,  # A colocation takes the node from the first member of a promotable group.
     899538112,  # A group's promotion score exceeds INFINITY.
     931029331,  # A failed start has expired where probes are disabled.
+    956013147,  # A group and its member have exclusive discovery on different nodes.
     262890,  # The score of a replica replaces an inherited ban.
 )
 

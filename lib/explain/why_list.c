@@ -111,6 +111,16 @@ is_role_kept(const struct mu_why *why, uint32_t instance, int32_t score)
                              : about->role_before == MU_ROLE_PROMOTED || (is_settled && score < 0);
 }
 
+/* Returns whether 'instance' is a group outside any clone. */
+static bool
+is_plain_group(const struct mu_why *why, uint32_t instance)
+{
+    const struct mu_plan_instance *one = &why->plan->instances[instance];
+
+    return one->parent == MU_PLAN_NONE && one->config != MU_PLAN_NONE &&
+           why->snapshot->config->resources[one->config].kind == MU_RESOURCE_GROUP;
+}
+
 /* 'from' is 'instance' or one of those it is part of. */
 static bool
 is_about(const struct mu_why *why, const struct mu_plan_reason *reason, uint32_t instance,
@@ -127,6 +137,10 @@ is_about(const struct mu_why *why, const struct mu_plan_reason *reason, uint32_t
     }
     if (is_location && reason->is_promotion &&
         is_role_kept(why, instance, mu_why_score(reason, node))) {
+        return false;
+    }
+    /* Each member has a reason of its own, and only a clone also restricts its instances. */
+    if (reason->kind == MU_REASON_EXCLUSIVE && instance != from && is_plain_group(why, from)) {
         return false;
     }
     /* A group in a clone is promoted as a whole. */
