@@ -353,6 +353,19 @@ mu_apply_is_unconfirmed(const struct mu_state *state, uint32_t level)
                : level >= MU_FEATURE_MISSED_BOOT && state->complete_epoch == 0;
 }
 
+/* The source of a cold start begins with nothing known. */
+static void
+cold_source_activate(struct mu_apply *apply, struct mu_state_node *node,
+                     const struct mu_body_view_member *member)
+{
+    node->incarnation = member->incarnation;
+    node->boot_id = mu_state_text(apply->state, member->boot_id);
+    node->joined_view = apply->state->view;
+    node->has_run = true;
+    mu_apply_node_state(apply, node, MU_NODE_STATE_ACTIVE,
+                        "it is starting the cluster from its stored state");
+}
+
 void
 mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
 {
@@ -390,14 +403,7 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
         if (node && member->is_joiner) {
             node_join(apply, node, member, view->was_away);
         } else if (node && view->is_cold) {
-            /* The source itself: it begins with nothing known. */
-            node->incarnation = member->incarnation;
-            node->boot_id = mu_state_text(state, member->boot_id);
-            node->joined_view = view->number;
-            node->has_run = true;
-            mu_apply_node_state(apply, node, MU_NODE_STATE_ACTIVE,
-                                "it is starting the cluster from its stored "
-                                "state");
+            cold_source_activate(apply, node, member);
         }
     }
     members_replace(apply, view, is_new_epoch);

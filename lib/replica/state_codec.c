@@ -602,6 +602,38 @@ visit_promotions(struct mu_archive *archive, struct mu_state_new_agent *agent)
                     mu_archive_u32);
 }
 
+static void
+visit_additions_0_5(struct mu_archive *archive, struct mu_state *state, bool is_own)
+{
+    const uint32_t level = state->members_count > 0 ? mu_state_level(state) : 0;
+
+    if (is_own || level >= MU_FEATURE_UNPROVEN) {
+        mu_unproven_visit(archive, &state->unproven);
+        for (uint32_t i = 0; i < state->unproven.agents_count; i++) {
+            visit_promotions(archive, &state->unproven.agents[i]);
+        }
+    }
+    if (is_own || level >= MU_FEATURE_PAUSE) {
+        mu_archive_u32(archive, &state->pause_ms);
+    }
+    if (is_own || level >= MU_FEATURE_MISSED_REMOVAL) {
+        for (uint32_t i = 0; i < state->nodes_count; i++) {
+            if (state->nodes[i].is_remote) {
+                mu_archive_bool(archive, &state->nodes[i].remote.is_suspected);
+            }
+        }
+    }
+    if (is_own || level >= MU_FEATURE_SILENT_QUORUM) {
+        mu_archive_u64(archive, &state->complete_view);
+        mu_archive_bool(archive, &state->is_unconfirmed);
+        for (uint32_t i = 0; i < state->nodes_count; i++) {
+            if (mu_state_is_voter(&state->nodes[i])) {
+                mu_archive_bool(archive, &state->nodes[i].is_doubted);
+            }
+        }
+    }
+}
+
 /* Others get what all members speak; 'is_own' is all there is. */
 static void
 visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
@@ -649,31 +681,7 @@ visit_state(struct mu_archive *archive, struct mu_state *state, bool is_own)
         mu_procedure_visit(archive, &state->jobs);
     }
     visit_additions_0_4(archive, state, is_own);
-    if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_UNPROVEN)) {
-        mu_unproven_visit(archive, &state->unproven);
-        for (uint32_t i = 0; i < state->unproven.agents_count; i++) {
-            visit_promotions(archive, &state->unproven.agents[i]);
-        }
-    }
-    if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_PAUSE)) {
-        mu_archive_u32(archive, &state->pause_ms);
-    }
-    if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_MISSED_REMOVAL)) {
-        for (uint32_t i = 0; i < state->nodes_count; i++) {
-            if (state->nodes[i].is_remote) {
-                mu_archive_bool(archive, &state->nodes[i].remote.is_suspected);
-            }
-        }
-    }
-    if (is_own || (state->members_count > 0 && mu_state_level(state) >= MU_FEATURE_SILENT_QUORUM)) {
-        mu_archive_u64(archive, &state->complete_view);
-        mu_archive_bool(archive, &state->is_unconfirmed);
-        for (uint32_t i = 0; i < state->nodes_count; i++) {
-            if (mu_state_is_voter(&state->nodes[i])) {
-                mu_archive_bool(archive, &state->nodes[i].is_doubted);
-            }
-        }
-    }
+    visit_additions_0_5(archive, state, is_own);
     if (is_own) {
         mu_job_table_visit_digests(archive, &state->jobs);
     }
