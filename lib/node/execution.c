@@ -22,6 +22,8 @@ static const int64_t LEASE_MS = 3000;
 static const int64_t PROBE_FOR_STOP_MS = 10000;
 /* Well within the time by which the result of a fence agent may be late. */
 static const int64_t FENCE_EXTEND_MS = 2000;
+/* Corosync can report a loss of quorum for a moment while it forms a ring. */
+static const int64_t QUORUM_LOSS_MS = 1000;
 
 bool
 mu_core_is_deaf(const struct mu_core *core, struct mu_instant now)
@@ -525,16 +527,33 @@ is_fencing_of_winner(struct mu_core *core, uint64_t op_id, const char *action)
            !mu_device_is_fencing_requested(mu_state_get_attribute(target, "terminate"));
 }
 
-/* The attempt starts over when the winner's claim ends, so an agent that has already powered the
- * winner off still completes its reboot. */
-static void
-winner_fencing_defer(struct mu_core *core, struct mu_agents *agents)
+/* The view that reports a loss of quorum cancels the fence attempts, but it can be late. Returns
+ * when they are cancelled without it. */
+static struct mu_instant
+quorum_loss_deadline(const struct mu_core *core)
 {
-    for (size_t i = 0; mu_arming_has_lost_race(core) && i < agents->execs.count; i++) {
+    const struct mu_config *config = core->state.config;
+
+    return core->phase == MU_CORE_GATHERING && core->state.is_quorate &&
+                   !core->membership.is_quorate && config &&
+                   config->options.quorum_policy != MU_QUORUM_IGNORE
+               ? mu_instant_after(core->membership.quorum_lost, QUORUM_LOSS_MS)
+               : MU_INSTANT_NEVER;
+}
+
+/* The attempt starts over when quorum returns or the winner's claim ends, so an agent that has
+ * already powered its target off still completes the reboot. */
+static void
+forbidden_fencing_defer(struct mu_core *core, struct mu_agents *agents)
+{
+    const bool lacks_quorum = mu_instant_is_due(quorum_loss_deadline(core), core->now);
+
+    for (size_t i = 0; (lacks_quorum || mu_arming_has_lost_race(core)) && i < agents->execs.count;
+         i++) {
         const struct mu_core_exec *exec = &agents->execs.items[i];
 
         if (exec->exec_id != 0 && exec->op_id != 0 && exec->kind == MU_CORE_EXEC_FENCE &&
-            is_fencing_of_winner(core, exec->op_id, exec->op.name)) {
+            (lacks_quorum || is_fencing_of_winner(core, exec->op_id, exec->op.name))) {
             mu_agents_add_op_id(core, &agents->deferred, exec->op_id);
             mu_execution_cancel(core, core->node_id, exec->op_id);
         }
@@ -836,7 +855,7 @@ mu_execution_consider(struct mu_core *core, struct mu_agents *agents)
     if (core->phase == MU_CORE_ACTIVE) {
         mu_migration_retry_or_abort(core, agents);
     }
-    winner_fencing_defer(core, agents);
+    forbidden_fencing_defer(core, agents);
     if (agents->deferred.count > 0 && mu_execution_may_begin(core)) {
         deferred_retry(core, agents);
     }
@@ -863,6 +882,9 @@ mu_execution_deadline(const struct mu_core *core, const struct mu_agents *agents
         if (!mu_instant_is_due(agents->delays.items[i].end, core->now)) {
             deadline = mu_instant_min(deadline, agents->delays.items[i].end);
         }
+    }
+    if (!mu_instant_is_due(quorum_loss_deadline(core), core->now)) {
+        deadline = mu_instant_min(deadline, quorum_loss_deadline(core));
     }
     return deadline;
 }
