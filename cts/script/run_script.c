@@ -34,6 +34,7 @@
  *                          and saved jobs
  *   fencings               shows the fencing history
  *   reconnect NODE         its daemon loses Corosync, and has it back at once
+ *   kill-corosync NODE     its Corosync dies, and does not return
  *   damage NODE            its disk cannot be read any more
  *   disk NODE full|ok      its disk has no space for configurations; it has again
  *   force NODE             a client of the node asks for a forced start
@@ -827,6 +828,8 @@ act(struct script *script, char **words, unsigned count)
         mu_sim_guard_kill(sim, node_of(script, words[1]), seconds_of(script, words[2]));
     } else if (is_command(words, count, "reconnect", 2)) {
         mu_sim_node_reconnect(sim, node_of(script, words[1]));
+    } else if (is_command(words, count, "kill-corosync", 2)) {
+        mu_sim_ring_stop(sim, node_of(script, words[1]), false);
     } else if (is_command(words, count, "freeze", 2)) {
         mu_sim_node_freeze(sim, node_of(script, words[1]));
     } else if (is_command(words, count, "thaw", 2)) {

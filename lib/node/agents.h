@@ -81,7 +81,7 @@ struct mu_agents {
     mu_agents_op_ids found_running; /* Those whose probe has found the resource running. */
     mu_agents_op_ids unheard;       /* Live migrations that their target has not acknowledged. */
     mu_agents_op_ids arrivals;      /* Live migrations to the node that wait for its lease. */
-    MU_VEC(struct mu_agents_delay) delays; /* Of operations with a start-delay. */
+    MU_VEC(struct mu_agents_delay) delays; /* Start-delays and fence delays. */
     MU_VEC(struct mu_core_health) health;  /* See health.h. */
     struct mu_digest health_config;        /* The configuration that 'has_checks' is about. */
     bool has_checks;

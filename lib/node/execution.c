@@ -22,8 +22,6 @@ static const int64_t LEASE_MS = 3000;
 static const int64_t PROBE_FOR_STOP_MS = 10000;
 /* Well within the time by which the result of a fence agent may be late. */
 static const int64_t FENCE_EXTEND_MS = 2000;
-/* Corosync can report a loss of quorum for a moment while it forms a ring. */
-static const int64_t QUORUM_LOSS_MS = 1000;
 
 bool
 mu_core_is_deaf(const struct mu_core *core, struct mu_instant now)
@@ -208,6 +206,29 @@ delay_find(const struct mu_agents *agents, uint64_t op_id)
     return MU_FIND(item, agents->delays.items, agents->delays.count, item->op_id == op_id);
 }
 
+static void
+delay_discard(struct mu_agents *agents, uint64_t op_id)
+{
+    struct mu_agents_delay *delay = delay_find(agents, op_id);
+
+    if (delay) {
+        delay->op_id = 0;
+    }
+}
+
+/* Returns the fencing that still waits in 'delay'. Only the first attempt is delayed. */
+static const struct mu_state_fence *
+find_delayed_fence(struct mu_core *core, const struct mu_agents_delay *delay)
+{
+    const struct mu_state_fence *fence =
+        delay->op_id != 0 ? mu_state_get_fence(&core->state, delay->op_id) : NULL;
+
+    return fence && fence->state == MU_FENCE_RUNNING && fence->executor_id == core->node_id &&
+                   fence->attempt <= 1
+               ? fence
+               : NULL;
+}
+
 /* A new connection does not restart the start-delay, because the deadline includes it only once.
  * The age of an operation is negative until its delay ends. */
 static int64_t
@@ -219,13 +240,14 @@ remaining_delay_ms(const struct mu_state *state, const struct mu_pending_op *pen
     return left_ms < 0 ? 0 : left_ms < delay_ms ? left_ms : delay_ms;
 }
 
-/* The start-delay of work passes here instead of in the agent runner, because quorum or the lease
- * can be lost meanwhile. Inherited work might be running already, so it cannot be refused. */
+/* A start-delay or a fence delay passes here instead of in the agent runner, because quorum or the
+ * lease can be lost meanwhile. Inherited work might be running already, so it cannot be refused. */
 static void
 delay_begin(struct mu_core *core, struct mu_agents *agents, uint64_t op_id, int64_t delay_ms)
 {
     struct mu_agents_delay *delay = MU_FIND(item, agents->delays.items, agents->delays.count,
-                                            !mu_state_find_pending_op(&core->state, item->op_id));
+                                            !mu_state_find_pending_op(&core->state, item->op_id) &&
+                                                !find_delayed_fence(core, item));
 
     if (!delay) {
         delay = mu_vec_add(&core->execution.arena, &agents->delays);
@@ -475,7 +497,7 @@ mu_execution_launch(struct mu_core *core, uint64_t op_id)
 /* Whether the fencing has to wait: its device switches as many nodes from here as it
  * may. '*ret_is_begun' tells whether this try is one of them. */
 static bool
-is_device_busy(const struct mu_core *core, const struct mu_state_fence *fence,
+is_device_busy(struct mu_core *core, const struct mu_state_fence *fence,
                uint32_t device, bool *ret_is_begun)
 {
     uint32_t count = 0;
@@ -490,6 +512,16 @@ is_device_busy(const struct mu_core *core, const struct mu_state_fence *fence,
             *ret_is_begun |=
                 exec->op_id == fence->op_id && exec->attempt == fence->attempt;
         }
+    }
+    /* A delayed attempt keeps its turn, because its deadline includes no later attempt. */
+    for (size_t i = 0; i < core->execution.local.delays.count; i++) {
+        const struct mu_state_fence *other =
+            find_delayed_fence(core, &core->execution.local.delays.items[i]);
+
+        if (other == fence) {
+            return false;
+        }
+        count += other && strcmp(other->device, fence->device) == 0;
     }
     return count >= mu_fence_limit(&core->state, device);
 }
@@ -527,33 +559,16 @@ is_fencing_of_winner(struct mu_core *core, uint64_t op_id, const char *action)
            !mu_device_is_fencing_requested(mu_state_get_attribute(target, "terminate"));
 }
 
-/* The view that reports a loss of quorum cancels the fence attempts, but it can be late. Returns
- * when they are cancelled without it. */
-static struct mu_instant
-quorum_loss_deadline(const struct mu_core *core)
-{
-    const struct mu_config *config = core->state.config;
-
-    return core->phase == MU_CORE_GATHERING && core->state.is_quorate &&
-                   !core->membership.is_quorate && config &&
-                   config->options.quorum_policy != MU_QUORUM_IGNORE
-               ? mu_instant_after(core->membership.quorum_lost, QUORUM_LOSS_MS)
-               : MU_INSTANT_NEVER;
-}
-
-/* The attempt starts over when quorum returns or the winner's claim ends, so an agent that has
- * already powered its target off still completes the reboot. */
+/* The attempt starts over when the winner's claim ends, so an agent that has already powered the
+ * winner off still completes its reboot. */
 static void
-forbidden_fencing_defer(struct mu_core *core, struct mu_agents *agents)
+winner_fencing_defer(struct mu_core *core, struct mu_agents *agents)
 {
-    const bool lacks_quorum = mu_instant_is_due(quorum_loss_deadline(core), core->now);
-
-    for (size_t i = 0; (lacks_quorum || mu_arming_has_lost_race(core)) && i < agents->execs.count;
-         i++) {
+    for (size_t i = 0; mu_arming_has_lost_race(core) && i < agents->execs.count; i++) {
         const struct mu_core_exec *exec = &agents->execs.items[i];
 
         if (exec->exec_id != 0 && exec->op_id != 0 && exec->kind == MU_CORE_EXEC_FENCE &&
-            (lacks_quorum || is_fencing_of_winner(core, exec->op_id, exec->op.name))) {
+            is_fencing_of_winner(core, exec->op_id, exec->op.name)) {
             mu_agents_add_op_id(core, &agents->deferred, exec->op_id);
             mu_execution_cancel(core, core->node_id, exec->op_id);
         }
@@ -579,6 +594,7 @@ mu_execution_fence(struct mu_core *core, uint64_t op_id)
 {
     struct mu_state_fence *fence = mu_state_get_fence(&core->state, op_id);
     struct mu_agents *agents = &core->execution.local;
+    const struct mu_agents_delay *delay = delay_find(agents, op_id);
     const struct mu_state_node *target;
     struct mu_fence_attempt attempt;
     struct mu_core_exec *exec;
@@ -601,12 +617,19 @@ mu_execution_fence(struct mu_core *core, uint64_t op_id)
     }
     if (is_fencing_of_winner(core, op_id, attempt.action)) {
         deferred_fencing_extend(core, op_id);
+        delay_discard(agents, op_id);
         is_busy = true;
     }
-    if (is_busy || !mu_execution_is_lease_fresh(core)) {
+    if (is_busy || !mu_execution_is_lease_fresh(core) ||
+        (delay && find_delayed_fence(core, delay) && !mu_instant_is_due(delay->end, core->now))) {
         mu_agents_add_op_id(core, &agents->deferred, op_id);
         return;
     }
+    if (attempt.delay_ms > 0 && !delay) {
+        delay_begin(core, agents, op_id, attempt.delay_ms);
+        return;
+    }
+    delay_discard(agents, op_id);
     target = mu_state_find_node(&core->state, fence->target_id);
     exec = mu_agents_add_exec(core, agents, MU_CORE_EXEC_FENCE,
                               (struct mu_op){fence->device, attempt.action, 0});
@@ -614,7 +637,6 @@ mu_execution_fence(struct mu_core *core, uint64_t op_id)
     exec->attempt = fence->attempt;
     run = mu_agents_prepare_request(core, agents, exec, attempt.device);
     run.request.timeout_ms = attempt.timeout_ms;
-    run.request.delay_ms = attempt.delay_ms;
     run.request.target = target->name;
     run.request.target_port = attempt.port;
     run.request.is_return = attempt.is_return;
@@ -855,7 +877,7 @@ mu_execution_consider(struct mu_core *core, struct mu_agents *agents)
     if (core->phase == MU_CORE_ACTIVE) {
         mu_migration_retry_or_abort(core, agents);
     }
-    forbidden_fencing_defer(core, agents);
+    winner_fencing_defer(core, agents);
     if (agents->deferred.count > 0 && mu_execution_may_begin(core)) {
         deferred_retry(core, agents);
     }
@@ -882,9 +904,6 @@ mu_execution_deadline(const struct mu_core *core, const struct mu_agents *agents
         if (!mu_instant_is_due(agents->delays.items[i].end, core->now)) {
             deadline = mu_instant_min(deadline, agents->delays.items[i].end);
         }
-    }
-    if (!mu_instant_is_due(quorum_loss_deadline(core), core->now)) {
-        deadline = mu_instant_min(deadline, quorum_loss_deadline(core));
     }
     return deadline;
 }
