@@ -43,6 +43,7 @@ static bool comes_before(const struct look *look, uint32_t first,
                          uint32_t then);
 static void twice_check(struct look *look);
 static void monitored_roles_check(struct look *look);
+static void arrivals_check(struct look *look);
 static void starts_check(struct look *look, uint32_t start);
 static void promotes_check(struct look *look, uint32_t promote);
 static bool is_same(const struct mu_plan_placement *place,
@@ -112,8 +113,9 @@ plan_check(struct look *look, const struct mu_snapshot *snapshot, unsigned flags
     }
     if (order_check(look)) {
         twice_check(look);
-        if (!(flags & MU_SCHED_BARE)) { /* The bare plan has this fault, as Pacemaker's does. */
+        if (!(flags & MU_SCHED_BARE)) { /* The bare plan has these faults, as Pacemaker's does. */
             monitored_roles_check(look);
+            arrivals_check(look);
         }
     }
     return look->found->length == length;
@@ -524,6 +526,27 @@ monitored_roles_check(struct look *look)
             !is_planned_before(look, MU_TASK_PROMOTE, i)) {
             mu_text_buffer_add(look->found, "role: %s follows no promotion\n",
                                action_text(look->arena, look->snapshot, action));
+        }
+    }
+}
+
+/* The stop of an anonymous instance also stops one that has migrated to its node. */
+static void
+arrivals_check(struct look *look)
+{
+    const struct mu_action *actions = look->plan->actions;
+
+    for (uint32_t i = 0; i < look->plan->actions_count; i++) {
+        const struct mu_action *from = &actions[i];
+
+        if (is_start(from) && from->task == MU_TASK_MIGRATE_FROM &&
+            MU_ANY(stop, actions, look->plan->actions_count,
+                   stop->kind == MU_ACTION_RESOURCE && stop->task == MU_TASK_STOP &&
+                       stop->node == from->node &&
+                       strcmp(stop->op.resource, from->op.resource) == 0 &&
+                       !comes_before(look, (uint32_t)(stop - actions), i))) {
+            mu_text_buffer_add(look->found, "arrival: %s does not follow a stop there\n",
+                               action_text(look->arena, look->snapshot, from));
         }
     }
 }

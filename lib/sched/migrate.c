@@ -28,15 +28,24 @@ mu_migrate_abort_dangling(struct mu_sched *sched,
     }
 }
 
-/* The agent cannot tell anonymous instances apart. A live migration stops its source last, so it
- * would stop the instance that has started there meanwhile. */
 static bool
-is_replaced_on(const struct mu_sched *sched, const struct mu_sched_resource *resource,
-               uint32_t node)
+is_present_on(const struct mu_sched_resource *resource, uint32_t node)
+{
+    return mu_state_runs_on(resource, node) ||
+           (resource->dangling && mu_state_has_node(resource->dangling, node));
+}
+
+/* The agent cannot tell anonymous instances apart, and a live migration reverses the order of stop
+ * and start. Its stop would hit an instance that has started on the source, and the stop of an
+ * instance on the target would hit the one that has arrived. */
+static bool
+meets_other_instance(const struct mu_sched *sched, const struct mu_sched_resource *resource,
+                     uint32_t source)
 {
     return !(sched->flags & MU_SCHED_BARE) && !resource->is_unique &&
            MU_ANY(other, sched->resources.items, sched->resources.count,
-                  (*other)->config == resource->config && (*other)->assigned == node);
+                  *other != resource && (*other)->config == resource->config &&
+                      ((*other)->assigned == source || is_present_on(*other, resource->assigned)));
 }
 
 bool
@@ -48,7 +57,7 @@ mu_migrate_is_possible(const struct mu_sched *sched,
            resource->is_managed && !resource->is_failed &&
            !resource->is_start_pending && !sched->nodes[current].is_unclean &&
            !sched->nodes[resource->assigned].is_unclean &&
-           !is_replaced_on(sched, resource, current);
+           !meets_other_instance(sched, resource, current);
 }
 
 void
