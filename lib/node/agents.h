@@ -67,6 +67,7 @@ typedef MU_VEC(uint64_t) mu_agents_op_ids;
 struct mu_agents_delay {
     uint64_t op_id;
     struct mu_instant end;
+    bool is_off; /* The fencing is to leave its target off. */
 };
 
 /* The vectors grow on the arena of the execution. */

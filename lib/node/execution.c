@@ -216,17 +216,16 @@ delay_discard(struct mu_agents *agents, uint64_t op_id)
     }
 }
 
-/* Returns the fencing that still waits in 'delay'. Only the first attempt is delayed. */
-static const struct mu_state_fence *
-find_delayed_fence(struct mu_core *core, const struct mu_agents_delay *delay)
+/* Only the first attempt is delayed. It is still made after the proof of a lease, which only shows
+ * that the target runs nothing: a machine that is off or hangs needs the device to return. */
+static bool
+is_fence_delay(struct mu_core *core, const struct mu_agents_delay *delay)
 {
     const struct mu_state_fence *fence =
-        delay->op_id != 0 ? mu_state_get_fence(&core->state, delay->op_id) : NULL;
+        delay && delay->op_id != 0 ? mu_state_get_fence(&core->state, delay->op_id) : NULL;
 
-    return fence && fence->state == MU_FENCE_RUNNING && fence->executor_id == core->node_id &&
-                   fence->attempt <= 1
-               ? fence
-               : NULL;
+    return fence && (fence->state == MU_FENCE_RUNNING || mu_fence_is_overtaken(fence)) &&
+           fence->executor_id == core->node_id && fence->attempt <= 1;
 }
 
 /* A new connection does not restart the start-delay, because the deadline includes it only once.
@@ -242,18 +241,19 @@ remaining_delay_ms(const struct mu_state *state, const struct mu_pending_op *pen
 
 /* A start-delay or a fence delay passes here instead of in the agent runner, because quorum or the
  * lease can be lost meanwhile. Inherited work might be running already, so it cannot be refused. */
-static void
+static struct mu_agents_delay *
 delay_begin(struct mu_core *core, struct mu_agents *agents, uint64_t op_id, int64_t delay_ms)
 {
     struct mu_agents_delay *delay = MU_FIND(item, agents->delays.items, agents->delays.count,
                                             !mu_state_find_pending_op(&core->state, item->op_id) &&
-                                                !find_delayed_fence(core, item));
+                                                !is_fence_delay(core, item));
 
     if (!delay) {
         delay = mu_vec_add(&core->execution.arena, &agents->delays);
     }
-    *delay = (struct mu_agents_delay){op_id, mu_instant_after(core->now, delay_ms)};
+    *delay = (struct mu_agents_delay){op_id, mu_instant_after(core->now, delay_ms), false};
     mu_agents_add_op_id(core, &agents->deferred, op_id);
+    return delay;
 }
 
 /* An operation that lacks quorum is refused at once, so that it holds up no stop. */
@@ -323,7 +323,7 @@ launch(struct mu_core *core, struct mu_agents *agents, const struct mu_pending_o
         run.request.delay_ms = 0;
     } else if (run.request.delay_ms > 0 && !exec->is_inherited && mu_work_is_activating_op(flight)) {
         exec->exec_id = 0;
-        delay_begin(core, agents, flight->op_id, run.request.delay_ms);
+        (void)delay_begin(core, agents, flight->op_id, run.request.delay_ms);
         return;
     }
     run.sequence = flight->sequence;
@@ -494,10 +494,19 @@ mu_execution_launch(struct mu_core *core, uint64_t op_id)
     mu_links_wake(core, agents->link);
 }
 
+/* After the proof of a lease, the fencing no longer names the device. */
+static const char *
+device_id_of(const struct mu_core *core, const struct mu_state_fence *fence, uint32_t device)
+{
+    return mu_fence_is_overtaken(fence) && device != MU_CONFIG_NONE
+               ? core->state.config->resources[device].id
+               : fence->device;
+}
+
 /* Whether the fencing has to wait: its device switches as many nodes from here as it
  * may. '*ret_is_begun' tells whether this try is one of them. */
 static bool
-is_device_busy(struct mu_core *core, const struct mu_state_fence *fence,
+is_device_busy(const struct mu_core *core, const struct mu_state_fence *fence,
                uint32_t device, bool *ret_is_begun)
 {
     uint32_t count = 0;
@@ -507,21 +516,11 @@ is_device_busy(struct mu_core *core, const struct mu_state_fence *fence,
         const struct mu_core_exec *exec = &core->execution.local.execs.items[i];
 
         if (exec->exec_id != 0 && exec->kind == MU_CORE_EXEC_FENCE &&
-            strcmp(exec->op.resource, fence->device) == 0) {
+            strcmp(exec->op.resource, device_id_of(core, fence, device)) == 0) {
             count++;
             *ret_is_begun |=
                 exec->op_id == fence->op_id && exec->attempt == fence->attempt;
         }
-    }
-    /* A delayed attempt keeps its turn, because its deadline includes no later attempt. */
-    for (size_t i = 0; i < core->execution.local.delays.count; i++) {
-        const struct mu_state_fence *other =
-            find_delayed_fence(core, &core->execution.local.delays.items[i]);
-
-        if (other == fence) {
-            return false;
-        }
-        count += other && strcmp(other->device, fence->device) == 0;
     }
     return count >= mu_fence_limit(&core->state, device);
 }
@@ -589,22 +588,75 @@ deferred_fencing_extend(struct mu_core *core, uint64_t op_id)
     }
 }
 
+/* The configuration has changed during the delay. A result lets the next attempt begin at once. */
+static void
+delayed_fencing_fail(struct mu_core *core, const struct mu_state_fence *fence)
+{
+    const struct mu_core_exec exec = {.op_id = fence->op_id, .attempt = fence->attempt};
+    const struct mu_link_done done = {
+        .result = {.end = MU_OP_END_ERROR,
+                   .rc = 1,
+                   .exit_reason = "the device was removed or changed during the fence delay"}};
+
+    delay_discard(&core->execution.local, fence->op_id);
+    flight_result(core, NULL, &exec, &done);
+}
+
+/* Returns whether the attempt has to wait. The delays of several targets pass side by side. */
+static bool
+fencing_defer(struct mu_core *core, const struct mu_state_fence *fence,
+              const struct mu_fence_attempt *attempt, bool is_busy)
+{
+    struct mu_agents *agents = &core->execution.local;
+    const struct mu_agents_delay *delay = delay_find(agents, fence->op_id);
+
+    if (is_fencing_of_winner(core, fence->op_id, attempt->action)) {
+        deferred_fencing_extend(core, fence->op_id);
+        delay_discard(agents, fence->op_id);
+    } else if (attempt->delay_ms > 0 && !delay) {
+        delay_begin(core, agents, fence->op_id, attempt->delay_ms)->is_off =
+            strcmp(fence->action, "off") == 0;
+    } else if (is_fence_delay(core, delay) &&
+               (is_busy || !mu_instant_is_due(delay->end, core->now))) {
+        /* The deadline does not include an attempt that has taken the device during the delay. */
+        if (mu_instant_is_due(delay->end, core->now) &&
+            mu_state_level(&core->state) >= MU_FEATURE_DEFERRED_FENCING) {
+            deferred_fencing_extend(core, fence->op_id);
+        }
+    } else if (!is_busy && mu_execution_is_lease_fresh(core)) {
+        delay_discard(agents, fence->op_id);
+        return false;
+    }
+    mu_agents_add_op_id(core, &agents->deferred, fence->op_id);
+    return true;
+}
+
 void
 mu_execution_fence(struct mu_core *core, uint64_t op_id)
 {
     struct mu_state_fence *fence = mu_state_get_fence(&core->state, op_id);
     struct mu_agents *agents = &core->execution.local;
     const struct mu_agents_delay *delay = delay_find(agents, op_id);
+    const bool is_delayed = delay && is_fence_delay(core, delay);
     const struct mu_state_node *target;
+    struct mu_state_fence requested;
     struct mu_fence_attempt attempt;
     struct mu_core_exec *exec;
     struct mu_link_do run;
     bool is_begun;
     bool is_busy;
 
-    if (!fence || fence->state != MU_FENCE_RUNNING ||
-        fence->executor_id != core->node_id ||
-        !mu_fence_describe(&core->state, fence, &core->scratch, &attempt)) {
+    if (!fence || (fence->state != MU_FENCE_RUNNING && !is_delayed) ||
+        fence->executor_id != core->node_id) {
+        return;
+    }
+    /* The proof of a remote node's lease records a reboot, whatever was requested. */
+    requested = *fence;
+    requested.action = is_delayed && delay->is_off ? "off" : fence->action;
+    if (!mu_fence_describe(&core->state, &requested, &core->scratch, &attempt)) {
+        if (is_delayed) {
+            delayed_fencing_fail(core, fence);
+        }
         return;
     }
     if (attempt.is_lease && !(attempt.is_sbd && mu_revocation_is_left_to_sbd(core))) {
@@ -615,24 +667,13 @@ mu_execution_fence(struct mu_core *core, uint64_t op_id)
     if (is_begun) {
         return; /* It was said again while it waited. */
     }
-    if (is_fencing_of_winner(core, op_id, attempt.action)) {
-        deferred_fencing_extend(core, op_id);
-        delay_discard(agents, op_id);
-        is_busy = true;
-    }
-    if (is_busy || !mu_execution_is_lease_fresh(core) ||
-        (delay && find_delayed_fence(core, delay) && !mu_instant_is_due(delay->end, core->now))) {
-        mu_agents_add_op_id(core, &agents->deferred, op_id);
+    if (fencing_defer(core, fence, &attempt, is_busy)) {
         return;
     }
-    if (attempt.delay_ms > 0 && !delay) {
-        delay_begin(core, agents, op_id, attempt.delay_ms);
-        return;
-    }
-    delay_discard(agents, op_id);
     target = mu_state_find_node(&core->state, fence->target_id);
-    exec = mu_agents_add_exec(core, agents, MU_CORE_EXEC_FENCE,
-                              (struct mu_op){fence->device, attempt.action, 0});
+    exec = mu_agents_add_exec(
+        core, agents, MU_CORE_EXEC_FENCE,
+        (struct mu_op){device_id_of(core, fence, attempt.device), attempt.action, 0});
     exec->op_id = op_id;
     exec->attempt = fence->attempt;
     run = mu_agents_prepare_request(core, agents, exec, attempt.device);

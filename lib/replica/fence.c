@@ -495,9 +495,8 @@ level_skip(struct mu_state_fence *fence, const struct steps *steps)
     return fence->step < steps->count;
 }
 
-/* Tells whether a device's agent was left running by the proof of a lease. */
-static bool
-is_overtaken(const struct mu_state_fence *fence)
+bool
+mu_fence_is_overtaken(const struct mu_state_fence *fence)
 {
     return fence->is_by_lease && fence->lease_due_ms != 0;
 }
@@ -519,7 +518,7 @@ overtaken_busy_ms(const struct mu_state *state, uint32_t node_id)
     for (uint32_t i = 0; i < state->fences_count; i++) {
         const struct mu_state_fence *fence = &state->fences[i];
 
-        if (is_overtaken(fence) && fence->executor_id == node_id &&
+        if (mu_fence_is_overtaken(fence) && fence->executor_id == node_id &&
             fence->lease_due_ms - state->time_ms > busy_ms) {
             busy_ms = fence->lease_due_ms - state->time_ms;
         }
@@ -533,7 +532,7 @@ mu_fence_free_devices(struct mu_apply *apply, uint32_t node_id)
     for (uint32_t i = 0; i < apply->state->fences_count; i++) {
         struct mu_state_fence *fence = &apply->state->fences[i];
 
-        if (is_overtaken(fence) && fence->executor_id == node_id) {
+        if (mu_fence_is_overtaken(fence) && fence->executor_id == node_id) {
             overtaken_cancel(apply, fence);
         }
     }
@@ -1017,7 +1016,7 @@ mu_fence_result(struct mu_apply *apply, const struct mu_body_result *body)
     struct mu_state_fence *fence =
         mu_state_get_fence(apply->state, body->op_id);
 
-    if (fence && fence->attempt == body->attempt && is_overtaken(fence)) {
+    if (fence && fence->attempt == body->attempt && mu_fence_is_overtaken(fence)) {
         fence->lease_due_ms = 0;
         fence->due_ms = body->result.end == MU_OP_END_EXITED && body->result.rc == 0
                             ? 0
@@ -1052,7 +1051,7 @@ mu_fence_end(struct mu_apply *apply, uint32_t target_id, bool is_down,
     for (uint32_t i = 0; i < apply->state->fences_count; i++) {
         struct mu_state_fence *past = &apply->state->fences[i];
 
-        if (past->target_id == target_id && is_overtaken(past)) {
+        if (past->target_id == target_id && mu_fence_is_overtaken(past)) {
             overtaken_cancel(apply, past);
         }
     }
@@ -1158,7 +1157,7 @@ mu_fence_reassign(struct mu_apply *apply)
         const struct mu_state_node *executor =
             mu_state_find_node(state, fence->executor_id);
 
-        if (is_overtaken(fence) && !may_shoot(state, fence) &&
+        if (mu_fence_is_overtaken(fence) && !may_shoot(state, fence) &&
             mu_state_level(state) >= MU_FEATURE_OVERTAKEN_QUORUM) {
             overtaken_cancel(apply, fence); /* The target can reboot and gain quorum. */
         }
@@ -1211,7 +1210,7 @@ mu_fence_tick(struct mu_apply *apply)
     for (uint32_t i = 0; i < state->fences_count; i++) {
         struct mu_state_fence *fence = &state->fences[i];
 
-        if (is_overtaken(fence) && fence->lease_due_ms <= state->time_ms) {
+        if (mu_fence_is_overtaken(fence) && fence->lease_due_ms <= state->time_ms) {
             overtaken_cancel(apply, fence);
         } else if (fence->lease_due_ms <= state->time_ms) {
             fence->lease_due_ms = 0;

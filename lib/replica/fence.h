@@ -134,6 +134,9 @@ struct mu_fence_attempt {
                               sbd runs is to run the agent all the same. */
 };
 
+/* Returns whether the proof of a lease has ended the fencing while a device's attempt goes on. */
+bool mu_fence_is_overtaken(const struct mu_state_fence *fence);
+
 /* Describes the current attempt on 'arena'; false when the configuration has
  * no device for it any more. */
 bool mu_fence_describe(const struct mu_state *state,
