@@ -13,10 +13,12 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "cts/sim/sim.h"
 #include "remote/link.h"
 #include "replica/remotes.h"
 #include "replica/unproven.h"
+#include "sched/damper.h"
 
 /* A fencing that has started for a reason can take this long to reach its target. */
 static const int64_t GRUDGE_US = 120000000;
@@ -363,6 +365,15 @@ on_thaw(struct mu_sim *sim, const struct mu_sim_event *event)
     mu_sim_node_thaw(sim, event->node);
 }
 
+/* A postponed move begins when its delay ends, with or without a takeover. */
+static bool
+is_postponed(const struct mu_state *state, const char *service)
+{
+    return MU_ANY(
+        node, state->nodes, state->nodes_count,
+        mu_text_equal_or_null(mu_state_get_attribute(node, MU_DAMPER_ATTRIBUTE), service));
+}
+
 /* The executor dies, hangs or loses power. The others must keep quorum, and have a member that
  * is not in standby. */
 static bool
@@ -382,7 +393,8 @@ takeover_begin(struct mu_sim *sim, const struct mu_state *state)
         for (uint32_t k = 0; k < remotes->services_count; k++) {
             struct mu_sim_copy *copy = &remotes->machines[i].services[k];
 
-            copy->was_settled = copy->is_active && remotes->services[k].is_plain;
+            copy->was_settled = copy->is_active && remotes->services[k].is_plain &&
+                                !is_postponed(state, remotes->services[k].name);
         }
     }
     mu_sim_story_tell(sim, victim, "is the busiest executor, and fails");
