@@ -18,6 +18,21 @@ fallback_visit(struct mu_archive *archive, struct mu_core_fallback *fallback)
     mu_archive_u64(archive, &fallback->index);
     mu_archive_span(archive, &fallback->record);
     mu_archive_span(archive, &fallback->kept);
+    if (mu_archive_more(archive, fallback->outdated_epoch != 0)) {
+        mu_archive_u64(archive, &fallback->outdated_epoch);
+    }
+}
+
+static void
+fallback_write(struct mu_core *core)
+{
+    struct mu_core_fallback *fallback = &core->fallback;
+    const struct mu_span bytes =
+        fallback->record.size > 0 || mu_fallback_is_provisional(core) || fallback->outdated_epoch
+            ? mu_body_encode(&core->scratch, fallback_visit, fallback)
+            : (struct mu_span){0};
+
+    mu_core_add(core, MU_EFFECT_FALLBACK)->fallback = bytes;
 }
 
 static struct mu_digest
@@ -39,7 +54,6 @@ static void
 fallback_record_encode(struct mu_core *core)
 {
     struct mu_core_fallback *fallback = &core->fallback;
-    struct mu_span bytes;
 
     mu_arena_reset(&fallback->arena);
     fallback->record = mu_storage_encode_state(core, &fallback->arena);
@@ -47,22 +61,17 @@ fallback_record_encode(struct mu_core *core)
     fallback->index = mu_state_sequence(&core->state);
     fallback->disk_digest = disk_digest(core);
     fallback->disk_index = core->storage.record.base.index;
-    bytes = mu_body_encode(&core->scratch, fallback_visit, fallback);
-    mu_core_add(core, MU_EFFECT_FALLBACK)->fallback = bytes;
+    fallback_write(core);
 }
 
 void
 mu_fallback_set_provisional(struct mu_core *core, bool is_set)
 {
     struct mu_core_fallback *fallback = &core->fallback;
-    struct mu_span bytes = {0};
 
-    fallback->record = fallback->kept = bytes;
+    fallback->record = fallback->kept = (struct mu_span){0};
     fallback->index = is_set ? PROVISIONAL_INDEX : 0;
-    if (is_set) {
-        bytes = mu_body_encode(&core->scratch, fallback_visit, fallback);
-    }
-    mu_core_add(core, MU_EFFECT_FALLBACK)->fallback = bytes;
+    fallback_write(core);
 }
 
 bool
@@ -94,6 +103,32 @@ has_current_tickets(struct mu_core *core)
     return current.size == kept.size && memcmp(current.data, kept.data, kept.size) == 0;
 }
 
+bool
+mu_fallback_has_node_joined(const struct mu_core *core)
+{
+    return core->fallback.outdated_epoch != 0 &&
+           core->fallback.outdated_epoch == core->storage.promised_epoch;
+}
+
+/* A joiner can start resources before this disk has the new membership, so this cannot wait. */
+static void
+joiners_record(struct mu_core *core)
+{
+    const struct mu_state *state = &core->state;
+    const uint64_t stored = core->storage.promised_epoch;
+    bool has_joined = mu_fallback_has_node_joined(core);
+
+    for (uint32_t i = 0; !has_joined && stored != state->epoch && i < state->members_count; i++) {
+        const struct mu_state_node *node = mu_state_find_node(state, state->members[i].node_id);
+
+        has_joined = node && node->id != core->node_id && node->joined_view == state->view;
+    }
+    if (core->fallback.outdated_epoch != (has_joined ? stored : 0)) {
+        core->fallback.outdated_epoch = has_joined ? stored : 0;
+        fallback_write(core);
+    }
+}
+
 /* No deadline of its own: a TICK comes every second. */
 void
 mu_fallback_save_if_due(struct mu_core *core)
@@ -104,6 +139,7 @@ mu_fallback_save_if_due(struct mu_core *core)
     if (core->phase != MU_CORE_ACTIVE) {
         return;
     }
+    joiners_record(core);
     if (core->membership.is_hot && mu_fallback_is_provisional(core)) {
         mu_fallback_set_provisional(core, false);
     }
@@ -124,9 +160,9 @@ mu_fallback_save_if_due(struct mu_core *core)
             fallback_record_encode(core);
         }
     } else if (fallback->record.size > 0 && storage->record.place.index >= fallback->needed_index) {
-        fallback->record = (struct mu_span){0};
+        fallback->record = fallback->kept = (struct mu_span){0};
         mu_arena_reset(&fallback->arena);
-        mu_core_add(core, MU_EFFECT_FALLBACK)->fallback = fallback->record;
+        fallback_write(core);
     }
 }
 

@@ -8,7 +8,7 @@
  * its daemon. A forced start from the disk alone would leave them running unmanaged.
  *
  * Invariants: a fallback is never reported as stored. It is valid only with the disk record
- * beside which it was made. A disk that keeps up causes none. */
+ * beside which it was made. A disk that keeps up causes no record. */
 
 #include "base/digest.h"
 #include "node/core.h"
@@ -23,6 +23,7 @@ struct mu_core_fallback {
     uint64_t config_index;          /* Of the configuration in force. */
     uint64_t needed_index;          /* From this place on, a disk has that configuration. */
     struct mu_instant disk_overdue; /* When the disk should have reached that place. */
+    uint64_t outdated_epoch;        /* The stored promise, if a node has joined since; or 0. */
 };
 
 void mu_fallback_load_at_boot(struct mu_core *core, struct mu_span bytes);
@@ -32,6 +33,9 @@ void mu_fallback_save_if_due(struct mu_core *core);
 
 /* Returns the record if it is valid and newer than the disk; otherwise an empty span. */
 struct mu_span mu_fallback_get_if_newer(const struct mu_core *core);
+
+/* Returns whether a node has joined since the stored promise, which might record it as down. */
+bool mu_fallback_has_node_joined(const struct mu_core *core);
 
 /* The marker tells the daemons of this boot that a provisional view might have started resources.
  * It is a fallback without a record, and is deleted when this node is in a real view. */

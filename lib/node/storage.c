@@ -493,7 +493,7 @@ is_promise_newest(const struct mu_core *core)
 /* Without this, a restart of the last daemon would fence a node on which an administrator
  * has stopped the cluster. The record holds only in the ring in which it was made: while
  * this node was outside, the other might have been forced to start. And a newer promise
- * might have had it as a member. */
+ * might have had it as a member, even one that this disk has failed to store. */
 static void
 voters_restore(struct mu_core *core, struct mu_apply *apply, struct kept kept)
 {
@@ -501,7 +501,8 @@ voters_restore(struct mu_core *core, struct mu_apply *apply, struct kept kept)
     uint32_t absent = 0;
 
     if (kept.down_count == 0 || kept.ring.node != core->membership.ring.node ||
-        kept.ring.seq != core->membership.ring.seq || strcmp(kept.boot_id, core->boot_id) != 0) {
+        kept.ring.seq != core->membership.ring.seq || strcmp(kept.boot_id, core->boot_id) != 0 ||
+        mu_fallback_has_node_joined(core)) {
         return;
     }
     for (uint32_t i = 0; i < core->membership.members_count; i++) {
