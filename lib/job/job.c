@@ -255,14 +255,20 @@ waiting_task_dequeue(const struct mu_job_work *work, struct mu_job *job, uint32_
 }
 
 uint64_t
+mu_job_first_run_of_epoch(uint64_t epoch)
+{
+    return epoch << 24;
+}
+
+uint64_t
 mu_job_run_add(const struct mu_job_work *work, struct mu_job *job, const struct mu_job_range *task,
                struct mu_job_host host, uint64_t epoch)
 {
     struct mu_jobs *jobs = work->jobs;
 
     /* A new epoch skips the numbers that a lost history might have used. */
-    if (jobs->next_run < epoch << 24) {
-        jobs->next_run = epoch << 24;
+    if (jobs->next_run < mu_job_first_run_of_epoch(epoch)) {
+        jobs->next_run = mu_job_first_run_of_epoch(epoch);
     }
     MU_ROWS_ROOM(work->arena, jobs->runs, jobs->runs_count, jobs->runs_capacity);
     jobs->runs[jobs->runs_count++] = (struct mu_job_run){.number = jobs->next_run,

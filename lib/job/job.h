@@ -43,6 +43,7 @@ enum {
     MU_JOB_RETRIES_MAX = 1000,
     MU_JOB_CALENDAR_SIZE_MAX = 1024, /* With its NUL. */
     MU_JOB_SPANS_MAX = 64,           /* Task ranges in one request. */
+    MU_JOB_KILL_DELAY_MS = 10000,    /* From SIGTERM to SIGKILL when a run is stopped. */
     MU_JOB_AFTER_MAX = 8,
     MU_JOB_NEEDS_MAX = 16,
     MU_JOB_RUNS_MAX = 20000, /* At once. */
@@ -432,6 +433,9 @@ int32_t mu_job_run_exit_status(enum mu_job_end_cause how, int32_t rc);
 
 /* A boot identity as a number. */
 uint64_t mu_job_hash_boot_id(const char *boot_id);
+
+/* Returns the lowest number that a run of 'epoch' can have. */
+uint64_t mu_job_first_run_of_epoch(uint64_t epoch);
 
 /* Recomputes the totals from the rows; 'arena' is that of the table. */
 void mu_job_table_recompute_totals(struct mu_jobs *jobs, struct mu_arena *arena);

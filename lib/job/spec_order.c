@@ -4,8 +4,6 @@
 #include "job/downgrade.h"
 #include "job/spec.h"
 
-enum { PATIENCE_MS = 10 * 1000 };
-
 bool
 mu_job_order_make(const struct mu_job *job, const struct mu_job_run *run, const char *node,
                   struct mu_arena *arena, struct mu_job_order *ret_order)
@@ -22,7 +20,7 @@ mu_job_order_make(const struct mu_job *job, const struct mu_job_run *run, const 
                                        .tries = run->tries,
                                        .due_ms = job->due_ms,
                                        .limit_ms = job->limit_ms,
-                                       .patience_ms = PATIENCE_MS,
+                                       .patience_ms = MU_JOB_KILL_DELAY_MS,
                                        .node = node,
                                        .name = job->name,
                                        .user = job->user,

@@ -307,7 +307,7 @@ run_result_receive(struct mu_core *core, struct mu_remote_work_node *node,
                 .rc = work->result.rc,
                 .text = mu_text_clean(&core->scratch, work->result.text, MU_TEXT_LINE)});
         node_wake(core, node);
-    } else if (work->number < core->state.jobs.next_run) {
+    } else if (work->number < mu_job_context_next_run(&core->state)) {
         mu_remote_work_send(core, node->runs.node_id,
                             &(struct mu_work){.type = MU_WORK_TAKEN, .number = work->number});
     }
@@ -386,7 +386,7 @@ run_list_send(struct mu_core *core, struct mu_remote_work_node *node)
     node->has_listed = node->runs.numbers.count > 0;
     mu_remote_work_send(core, node->runs.node_id,
                         &(struct mu_work){.type = MU_WORK_SYNC,
-                                          .number = core->state.jobs.next_run,
+                                          .number = mu_job_context_next_run(&core->state),
                                           .open = node->runs.numbers.items,
                                           .open_count = (uint32_t)node->runs.numbers.count});
 }

@@ -601,6 +601,49 @@ mu_job_context_explain_read_only(const struct mu_state *state, struct mu_arena *
            "\"muster cluster force-start\" if the others stay off";
 }
 
+uint64_t
+mu_job_context_next_run(const struct mu_state *state)
+{
+    const uint64_t generation = mu_state_epoch_generation(state->epoch);
+    const uint64_t first = generation > 0 && mu_state_level(state) >= MU_FEATURE_RUN_NUMBERS
+                               ? mu_job_first_run_of_epoch(mu_state_epoch_shorten(
+                                     mu_state_epoch_first_of_generation(generation)))
+                               : 0;
+
+    return first > state->jobs.next_run ? first : state->jobs.next_run;
+}
+
+/* A remote node can have runs that only the missing nodes of a forced start knew, and stops them
+ * when it is connected. Until then, any task might be active already. The first run since the
+ * forced start shows that this wait is over. */
+static const char *
+unknown_runs_reason(const struct builder *builder)
+{
+    const struct mu_state *state = builder->state;
+    const int64_t stop_ms = MU_JOB_KILL_DELAY_MS + 2000;
+
+    for (uint32_t i = 0;
+         mu_job_context_next_run(state) > state->jobs.next_run && i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+        const int64_t age_ms = state->wall_ms - node->since_ms;
+
+        if (!node->is_remote || !mu_job_context_is_job_host(state, node->id) ||
+            mu_job_context_has_boot_ended(state, node->id, mu_job_hash_boot_id(node->boot_id))) {
+            continue;
+        }
+        if (node->executor_id == 0) {
+            return mu_text_make(builder->arena,
+                                "remote node \"%s\" might run tasks from before the forced start; "
+                                "connect it, or power it off and run \"muster node clearstate %s\"",
+                                node->name, node->name);
+        }
+        if (age_ms >= 0 && age_ms < stop_ms) {
+            return "the remote nodes are stopping any tasks from before the forced start";
+        }
+    }
+    return NULL;
+}
+
 static const char *
 cluster_blocked_reason(const struct builder *builder, const struct mu_config_options *options)
 {
@@ -609,7 +652,11 @@ cluster_blocked_reason(const struct builder *builder, const struct mu_config_opt
     if (!builder->state->config) {
         return "the cluster has no configuration yet";
     }
-    return !why && options->maintenance_mode ? "the cluster is in maintenance" : why;
+    if (why) {
+        return why;
+    }
+    return options->maintenance_mode ? "the cluster is in maintenance"
+                                     : unknown_runs_reason(builder);
 }
 
 static int

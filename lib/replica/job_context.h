@@ -40,6 +40,10 @@ bool mu_job_context_is_in_maintenance(const struct mu_state *state,
 /* Returns whether the node starts no new work because of standby or maintenance. */
 bool mu_job_context_is_node_draining(const struct mu_state *state, uint32_t node_id);
 
+/* Returns the number below which the table has every run that may continue. After a forced start,
+ * it is above the runs that only the missing nodes knew. */
+uint64_t mu_job_context_next_run(const struct mu_state *state);
+
 /* Returns whether an entry of 'type' about a node waits to be stored. */
 bool mu_job_context_has_entry(const struct mu_state *state, enum mu_job_entry_type type,
                               uint32_t node_id);

@@ -971,6 +971,12 @@ mu_state_epoch_generation(uint64_t epoch)
 }
 
 uint64_t
+mu_state_epoch_first_of_generation(uint64_t generation)
+{
+    return generation * GENERATION_STEP;
+}
+
+uint64_t
 mu_state_epoch_shorten(uint64_t epoch)
 {
     const uint64_t generation = mu_state_epoch_generation(epoch);

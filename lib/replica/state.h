@@ -860,6 +860,7 @@ uint64_t mu_state_epoch_forced(uint64_t epoch, int64_t wall_ms);
 /* Returns what to add to that epoch, so that its shortened form also exceeds that of 'epoch'. */
 uint64_t mu_state_epoch_carry(uint64_t epoch);
 uint64_t mu_state_epoch_generation(uint64_t epoch);
+uint64_t mu_state_epoch_first_of_generation(uint64_t generation);
 /* Maps a forced epoch to 29 bits. The order is kept if views last 8 s on average. */
 uint64_t mu_state_epoch_shorten(uint64_t epoch);
 /* The epoch up to which a state knows what was acknowledged. */
