@@ -52,7 +52,7 @@ is_healthy(struct mu_sim *sim, const struct mu_state *state, const struct mu_pen
         const struct mu_state_node *node = &state->nodes[i];
 
         if (node->id == stop->node_id
-                ? node->state != MU_NODE_STATE_ACTIVE
+                ? node->state != MU_NODE_STATE_ACTIVE || mu_state_get_attribute(node, "shutdown")
                 : mu_safety_hold(state, node, stop->op.resource) == MU_HOLD_YES) {
             return false;
         }
