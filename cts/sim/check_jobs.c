@@ -63,6 +63,15 @@ mu_check_jobs_is_asked(const struct mu_sim *sim, enum mu_job_control word, uint6
     return false;
 }
 
+/* A forced start can give the ID of a job that it has lost to a later submission. */
+static bool
+is_of_lost_job(const struct mu_sim *sim, const struct mu_sim_job_run *run)
+{
+    const struct mu_sim_job *job = submission_find(sim, run->job);
+
+    return run->is_before_fork && job && job->is_after_fork;
+}
+
 /* Counts the parts of job 'id' that have exited with 0; those that were reported, if wanted. */
 static uint32_t
 successes_count(const struct mu_sim *sim, uint64_t id, bool is_reported)
@@ -73,7 +82,8 @@ successes_count(const struct mu_sim *sim, uint64_t id, bool is_reported)
         const struct mu_sim_job_run *run = &sim->jobs.runs[i];
 
         if (run->job == id && run->has_ended && run->how == MU_JOB_EXITED && run->rc == 0 &&
-            (run->is_taken || !is_reported) && (run->width == 0 || run->part == 1)) {
+            !is_of_lost_job(sim, run) && (run->is_taken || !is_reported) &&
+            (run->width == 0 || run->part == 1)) {
             parts |= UINT64_C(1) << run->part % 64;
         }
     }
@@ -99,7 +109,8 @@ dependency_check(struct mu_sim *sim, const struct mu_sim_job *job)
     for (uint32_t i = 0; i < sim->jobs.runs_count; i++) {
         const struct mu_sim_job_run *run = &sim->jobs.runs[i];
 
-        is_met &= run->job != before->id || run->how == MU_JOB_REFUSED || !is_alive(sim, run);
+        is_met &= run->job != before->id || is_of_lost_job(sim, run) ||
+                  run->how == MU_JOB_REFUSED || !is_alive(sim, run);
     }
     if (!is_met) {
         mu_sim_fail(sim, "J7: job %" PRIu64 " starts without outcome %s of job %" PRIu64, job->id,

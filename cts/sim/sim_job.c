@@ -160,6 +160,7 @@ mu_sim_job_ask(struct mu_sim *sim, uint32_t node, const struct mu_job_entry *ent
     job = &sim->jobs.asked[sim->jobs.asked_count++];
     *job = (struct mu_sim_job){.is_word = entry->type == MU_JOB_ENTRY_CONTROL,
                                .word = entry->word,
+                               .is_after_fork = sim->survivor.is_forced,
                                .about = entry->id,
                                .due_ms = entry->job.due_ms,
                                .is_once = entry->job.is_once,

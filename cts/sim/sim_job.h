@@ -45,6 +45,7 @@ struct mu_sim_job { /* A submission, or a word about one. */
     uint32_t node;            /* Whose daemon was asked. */
     uint64_t generation;
     bool is_answered;
+    bool is_after_fork; /* It was asked after a forced start. */
     int error;
     uint64_t id; /* As acknowledged; 0: not. */
 };
