@@ -32,6 +32,7 @@ static bool
 is_present_on(const struct mu_sched_resource *resource, uint32_t node)
 {
     return mu_state_runs_on(resource, node) ||
+           mu_action_find(resource, mu_key(MU_VERB_STOP), node) ||
            (resource->dangling && mu_state_has_node(resource->dangling, node));
 }
 
