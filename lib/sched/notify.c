@@ -913,6 +913,30 @@ resource_notify(const struct mu_news *news, struct mu_sched_resource *resource,
     }
 }
 
+/* A group that can act only in part never completes, so the clone's post-notifications would not
+ * wait for the members that do act. Groups in clones are the deepest. */
+static void
+partial_groups_order(struct mu_sched *sched, const struct mu_sched_resource *clone,
+                     const struct mu_notify_data *data)
+{
+    for (uint32_t i = 0; data->post && i < clone->children_count; i++) {
+        const struct mu_sched_resource *group = clone->children[i];
+        const struct mu_sched_action *done =
+            mu_action_find(group, mu_key(mu_action_done_verb(data->verb)), MU_STATE_NONE);
+
+        for (uint32_t k = 0;
+             done && !mu_action_has(done, MU_FLAG_RUNNABLE) && k < group->children_count; k++) {
+            struct mu_sched_action *action =
+                mu_action_find(group->children[k], mu_key(data->verb), MU_STATE_NONE);
+
+            if (action && mu_action_has(action, MU_FLAG_RUNNABLE) &&
+                !mu_action_has(action, MU_FLAG_OPTIONAL)) {
+                (void)mu_order_edge(sched, action, data->post, MU_ORDER_ORDERED);
+            }
+        }
+    }
+}
+
 static bool
 is_round_over(const struct hearings *hearings, const struct hearing *hearing)
 {
@@ -1089,6 +1113,9 @@ clone_notify(struct mu_sched *sched, struct mu_sched_resource *clone,
         if (all[i]) {
             points_require(all[i], &news);
             resource_notify(&news, clone, all[i]);
+        }
+        if (all[i] && !(sched->flags & MU_SCHED_BARE)) {
+            partial_groups_order(sched, clone, all[i]);
         }
     }
     for (uint32_t i = 0; i < hearings->count; i++) {
