@@ -1072,6 +1072,7 @@ mu_fence_end_by_boot(struct mu_apply *apply, struct mu_state_node *target)
     static const char how[] = "the node has rejoined after a reboot";
     struct mu_state_fence *fence = mu_state_find_fence(apply->state, target->id);
     bool is_unmet = mu_fence_request_is_off_pending(apply->state, target);
+    bool is_delayed = false;
     struct mu_fence_attempt attempt;
 
     /* A virtual machine can be back before the agent has exited. */
@@ -1080,9 +1081,11 @@ mu_fence_end_by_boot(struct mu_apply *apply, struct mu_state_node *target)
         const int64_t began_ms = fence->due_ms - attempt.answer_ms - RESULT_SLACK_MS;
 
         mu_fence_race_measure(apply->state, fence, apply->state->time_ms - began_ms);
+        is_delayed = attempt.delay_ms > 0 && apply->state->time_ms < began_ms &&
+                     mu_state_level(apply->state) >= MU_FEATURE_DEFERRED_FENCING;
     }
-    /* A device that has only failed gets no credit. */
-    if (fence && (fence->rounds > 0 || *fence->reason) && !is_unmet &&
+    /* A device that has only failed, or has not begun, gets no credit. */
+    if (fence && (fence->rounds > 0 || *fence->reason || is_delayed) && !is_unmet &&
         mu_state_level(apply->state) >= MU_FEATURE_REASON_CODES) {
         fence->device = how;
     }
