@@ -527,8 +527,8 @@ dependent_text(const struct mu_why *why, const struct mu_plan_reason *reason,
     }
     const char *other = instance_name(why, reason->other);
 
-    return mu_text_make(why->arena, "%s %s keeps %s with it, and %s %s%s", of, reason->source, other,
-                        other, wish,
+    return mu_text_make(why->arena, "%s %s ties it to %s, which %s%s", of, reason->source, other,
+                        wish,
                         mu_state_is_infinite(score)
                             ? ""
                             : mu_text_make(why->arena, " (%+d)", (int)score));

@@ -357,7 +357,7 @@ recovery_describe(const struct report *report, const struct mu_tree_item *instan
     mu_time_format(mark->until_ms, end);
     return mu_text_make(report->arena, "%s; %s at %.19sZ%s", place,
                         mark->phase == MU_SERIES_HOLDING
-                            ? "unless it fails again, its hold time ends"
+                            ? "unless it fails again, it counts as recovered"
                             : "without another failure, the loop ends",
                         end, remedy);
 }

@@ -948,8 +948,10 @@ write_resources(struct page *page)
     read_items(page);
     if (page->items.count == 0) {
         mu_text_buffer_add(page->text,
-                           "RESOURCES\n  none   define one with: muster "
-                           "configure primitive ID AGENT ...\n");
+                           json_array_size(json_object_get(page->status, "nodes")) == 0
+                               ? "RESOURCES\n  unknown until this node has joined the cluster\n"
+                               : "RESOURCES\n  none   define one with: muster "
+                                 "configure primitive ID AGENT ...\n");
         return;
     }
     head = mu_table_add(&table);

@@ -183,7 +183,7 @@ round_do(struct step *step, const struct mu_plan *plan)
                     ? mu_text_make(arena, " (blocked: %s)", obstacles[i])
                     : NULL);
             if (wait) {
-                mu_output_format("    after: %s\n", wait);
+                mu_output_format("    waits for: %s\n", wait);
             }
         }
         step->actions_count++;

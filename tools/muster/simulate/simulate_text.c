@@ -114,7 +114,7 @@ mu_muster_simulate_print(const struct mu_snapshot *snapshot,
 
             mu_muster_simulate_print_action(snapshot, &plan->actions[i], NULL);
             if (wait) {
-                mu_output_format("    after: %s\n", wait);
+                mu_output_format("    waits for: %s\n", wait);
             }
             is_quiet = false;
         }

@@ -481,7 +481,7 @@ write_actions(struct answer *answer, uint32_t instance, json_t *object)
             node_name(answer, one->node), root ? ", because " : "", root ? root : "");
         write_steps(answer, cause);
         if (wait) {
-            mu_text_buffer_add(&answer->text, "    after: %s\n", wait);
+            mu_text_buffer_add(&answer->text, "    waits for: %s\n", wait);
         }
         (void)json_array_append_new(
             actions, json_pack("{s:s, s:s, s:s?, s:s?}", "task",
