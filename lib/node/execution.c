@@ -588,15 +588,22 @@ deferred_fencing_extend(struct mu_core *core, uint64_t op_id)
     }
 }
 
-/* The configuration has changed during the delay. A result lets the next attempt begin at once. */
+/* A late reboot would switch on a node that a later fencing has switched off. */
+static bool
+is_superseded(const struct mu_state *state, const struct mu_state_fence *fence)
+{
+    return mu_fence_is_overtaken(fence) &&
+           MU_ANY(other, state->fences, state->fences_count,
+                  other->target_id == fence->target_id && other->op_id > fence->op_id);
+}
+
+/* Without a result, the cluster would await this attempt until it times out. */
 static void
-delayed_fencing_fail(struct mu_core *core, const struct mu_state_fence *fence)
+delayed_fencing_fail(struct mu_core *core, const struct mu_state_fence *fence, const char *reason)
 {
     const struct mu_core_exec exec = {.op_id = fence->op_id, .attempt = fence->attempt};
     const struct mu_link_done done = {
-        .result = {.end = MU_OP_END_ERROR,
-                   .rc = 1,
-                   .exit_reason = "the device was removed or changed during the fence delay"}};
+        .result = {.end = MU_OP_END_ERROR, .rc = 1, .exit_reason = reason}};
 
     delay_discard(&core->execution.local, fence->op_id);
     flight_result(core, NULL, &exec, &done);
@@ -650,12 +657,16 @@ mu_execution_fence(struct mu_core *core, uint64_t op_id)
         fence->executor_id != core->node_id) {
         return;
     }
+    if (is_delayed && is_superseded(&core->state, fence)) {
+        delayed_fencing_fail(core, fence, "a later fencing has replaced it");
+        return;
+    }
     /* The proof of a remote node's lease records a reboot, whatever was requested. */
     requested = *fence;
     requested.action = is_delayed && delay->is_off ? "off" : fence->action;
     if (!mu_fence_describe(&core->state, &requested, &core->scratch, &attempt)) {
         if (is_delayed) {
-            delayed_fencing_fail(core, fence);
+            delayed_fencing_fail(core, fence, "the device has changed during the fence delay");
         }
         return;
     }
