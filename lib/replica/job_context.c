@@ -613,17 +613,29 @@ mu_job_context_next_run(const struct mu_state *state)
     return first > state->jobs.next_run ? first : state->jobs.next_run;
 }
 
+/* The first run since the forced start shows that the wait is over. If there was none, and a
+ * majority has returned, only a job that is older than the forced start can have an unknown run. */
+static bool
+may_have_unknown_runs(const struct mu_state *state)
+{
+    const int64_t forced_ms = (int64_t)mu_state_epoch_generation(state->epoch) * 1000;
+
+    return mu_job_context_next_run(state) > state->jobs.next_run &&
+           (state->is_forced ||
+            MU_ANY(job, state->jobs.jobs, state->jobs.jobs_count,
+                   job->ended_ms == 0 && !job->is_held && job->submitted_ms < forced_ms));
+}
+
 /* A remote node can have runs that only the missing nodes of a forced start knew, and stops them
- * when it is connected. Until then, any task might be active already. The first run since the
- * forced start shows that this wait is over. */
+ * when it is connected. Until then, any task might be active already. */
 static const char *
 unknown_runs_reason(const struct builder *builder)
 {
     const struct mu_state *state = builder->state;
     const int64_t stop_ms = MU_JOB_KILL_DELAY_MS + 2000;
+    const uint32_t count = may_have_unknown_runs(state) ? state->nodes_count : 0;
 
-    for (uint32_t i = 0;
-         mu_job_context_next_run(state) > state->jobs.next_run && i < state->nodes_count; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
         const int64_t age_ms = state->wall_ms - node->since_ms;
 
