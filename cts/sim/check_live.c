@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include <inttypes.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/text.h"
 #include "cts/sim/sim.h"
 #include "procedure/procedure_step.h"
+#include "replica/fence.h"
 #include "replica/remotes.h"
 
 enum { LOOK_US = 500000, CALM_US = 3000000, OVERDUE_US = 5000000, LOCKED_US = 30000000 };
@@ -332,6 +334,13 @@ get_deadline(const struct mu_sim *sim)
     return since_us + sim->options.bound_us + sim->checks.limited_us;
 }
 
+/* A device that acts after the proof of a lease would be taken for the effect of a change. */
+static bool
+awaits_device(const struct mu_state *state)
+{
+    return MU_ANY(fence, state->fences, state->fences_count, mu_fence_is_overtaken(fence));
+}
+
 /* Starts the next stage. Each needs the nodes that the previous ones have left. */
 static bool
 has_next_stage(struct mu_sim *sim)
@@ -351,7 +360,8 @@ has_next_stage(struct mu_sim *sim)
            mu_sim_update_advance(sim) ||
            (sim->remotes.machines && mu_check_remote_advance(sim, state)) ||
            (mu_sim_has(&sim->options, MU_SIM_NODE_LOSS) && mu_sim_lease_advance(sim)) ||
-           (mu_sim_has(&sim->options, MU_SIM_PREVIEW) && mu_check_preview_repair(sim));
+           (mu_sim_has(&sim->options, MU_SIM_PREVIEW) &&
+            (awaits_device(state) || mu_check_preview_repair(sim)));
 }
 
 bool
