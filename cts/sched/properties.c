@@ -362,10 +362,24 @@ finite_size(int32_t score)
 
 /* A sum that has reached INFINITY stays there, as in Pacemaker, so it depends on its order. */
 static bool
-has_saturating_locations(const struct mu_config *config)
+has_saturating_locations(const struct mu_snapshot *snapshot)
 {
+    const struct mu_config *config = snapshot->config;
     int64_t sum = 0;
 
+    /* A numeric health attribute is a further location score. */
+    for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
+        const struct mu_status_node *node = &snapshot->status->nodes[i];
+
+        for (uint32_t k = 0; k < node->attributes_count; k++) {
+            int32_t score;
+
+            if (strncmp(node->attributes[k].name, "#health", strlen("#health")) == 0 &&
+                mu_text_parse_score(node->attributes[k].value, &score) == 0) {
+                sum += finite_size(score);
+            }
+        }
+    }
     for (uint32_t i = 0; i < config->locations_count; i++) {
         sum += finite_size(config->locations[i].score);
         for (uint32_t k = 0; k < config->locations[i].rules_count; k++) {
@@ -399,7 +413,7 @@ mu_properties_check(struct mu_arena *arena, const struct mu_snapshot *snapshot,
     /* Which ordering of a loop is given up depends on how they are listed. */
     if (!look.plan->is_in_loop && !mu_sched_plan(arena, snapshot, MU_SCHED_BARE)->is_in_loop &&
         !has_opposite_orders(snapshot->config) && !has_parallel_colocations(snapshot->config) &&
-        !has_saturating_locations(snapshot->config)) {
+        !has_saturating_locations(snapshot)) {
         permuted_check(&look, permuted);
     }
     snapshot = live_make(arena, snapshot);
