@@ -87,6 +87,7 @@ mu_sim_survivor_fork(struct mu_sim *sim)
     mu_sim_job_fork(sim);
     reopen_unstored_rejections(sim);
     sim->survivor.acked_version = checks->acked.version;
+    sim->survivor.acked_ring = checks->acked.ring;
     checks->acked = (struct mu_check_acked){0};
     checks->newest_epoch = checks->newest_index = 0;
     checks->passed_over = 0;
@@ -375,6 +376,16 @@ mu_sim_survivor_tend(struct mu_sim *sim)
     }
 }
 
+/* An earlier request that was still open can have replaced the acknowledged version. */
+static bool
+was_overtaken(const struct mu_sim *sim, uint32_t version)
+{
+    return MU_ANY(request, sim->clients.requests, sim->clients.requests_count,
+                  request->type == MU_REQUEST_CONFIG && request->version == version &&
+                      request->state == MU_SIM_REQUEST_UNKNOWN &&
+                      request->ended_ring >= sim->survivor.acked_ring);
+}
+
 /* Each version builds on those before it: a later one that is kept has the
  * change. */
 static bool
@@ -384,11 +395,14 @@ is_in_log(struct mu_sim *sim, const struct mu_state *state, uint32_t version)
         struct mu_span xml;
 
         mu_arena_reset(&sim->checks.scratch);
-        if (mu_revision_content(state, &state->revisions.items[i], &sim->checks.scratch, &xml) ==
-                0 &&
-            mu_sim_config_recognise(sim, xml) >= version &&
-            (mu_sim_config_recognise(sim, xml) == version ||
-             strcmp(state->revisions.items[i].author.program, MU_REVISION_KEPT) == 0)) {
+        if (mu_revision_content(state, &state->revisions.items[i], &sim->checks.scratch, &xml)) {
+            continue;
+        }
+        const uint32_t found = mu_sim_config_recognise(sim, xml);
+
+        if (found == version ||
+            (strcmp(state->revisions.items[i].author.program, MU_REVISION_KEPT) == 0 &&
+             (found > version || was_overtaken(sim, found)))) {
             return true;
         }
     }
