@@ -99,10 +99,10 @@ class CrashLoop(LabTest):
     def test_recovered_only_after_the_hold_time(self):
         self.fail_on("node1")
         self.await_health("degraded", 1)
-        self.assertNotIn("recovered", self.problem()["next"])
+        self.assertNotIn("recovered: ", self.problem()["next"])
         self.meta("hold-time", "2s")
         self.await_health("healthy", 1)
-        self.assertIn("recovered", self.problem()["next"])
+        self.assertIn("recovered: ", self.problem()["next"])
 
     def test_an_update_waits_for_the_hold_time(self):
         self.good("resource", "restart", "app")
