@@ -71,6 +71,39 @@ class Leftover(LabTest):
         self.assertNotIn("remote1:remote", self.good("configure", "show"))
 
 
+class Unfenced(LabTest):
+    """After a cold start, remote1 is unreachable and cannot be fenced."""
+
+    @classmethod
+    def make_lab(cls):
+        return Lab(1, remote=1)
+
+    def setUp(self):
+        super().setUp()
+        lab = self.lab
+        lab.wait_remotes()
+        self.good("--wait", "configure", "load", "update", "-",
+                  text=f"primitive db {DUMMY}\nlocation ban db -inf: remote1\n")
+        lab.fence_mode("fail")
+        lab.cut("node1")
+        lab.cut("remote1")
+        lab.boot("node1")
+        lab.wait(lambda: lab.nodes_told("node1").get("remote1", {}).get("state") == "unclean",
+                 "remote1 is unclean")
+
+    def tearDown(self):
+        self.lab.boot("remote1")
+        super().tearDown()
+
+    def test_a_banned_service_waits_for_the_confirmation(self):
+        self.lab.wait(lambda: "waits for: fence remote1" in self.tool("why", "db").stdout,
+                      "db waits for the fencing")
+        self.assertIn("muster node clearstate remote1", self.tool("status").stdout)
+        self.assertEqual(self.resource("db")["nodes"], [])
+        self.good("--force", "node", "clearstate", "remote1")
+        self.lab.wait(lambda: self.resource("db")["nodes"] == ["node1"], "db runs")
+
+
 class Previews(LabTest):
     @classmethod
     def make_lab(cls):
