@@ -103,6 +103,15 @@ class Unfenced(LabTest):
         self.good("--force", "node", "clearstate", "remote1")
         self.lab.wait(lambda: self.resource("db")["nodes"] == ["node1"], "db runs")
 
+    def test_the_removal_of_the_connection_warns(self):
+        warning = 'remote node "remote1" is unclean and might still be running resources'
+        connection = self.good("configure", "show", "remote1")
+        self.assertNotIn(warning, self.done("configure", "property", "batch-limit=9").stderr)
+        self.assertIn(warning, self.done("--force", "configure", "delete", "remote1").stderr)
+        self.assertEqual(self.lab.nodes_told("node1")["remote1"]["state"], "unclean")
+        self.assertEqual(self.resource("db")["nodes"], [])
+        self.good("configure", "load", "update", "-", text=connection)
+
 
 class Previews(LabTest):
     @classmethod

@@ -146,6 +146,36 @@ prerequisites_check(struct mu_review *review)
     }
 }
 
+/* Reports the first unclean remote node whose connection this change removes. Its fencing is due
+ * anyway, but a connection would also have ended that state. */
+static void
+removed_connections_check(struct mu_review *review)
+{
+    const struct mu_snapshot *before = review->config ? review->outcome->before : NULL;
+
+    for (uint32_t i = 0; before && i < before->status->nodes_count; i++) {
+        const struct mu_status_node *node = &before->status->nodes[i];
+        const struct mu_config_node *entry = node->remote_state == MU_REMOTE_STATE_UNCLEAN
+                                                 ? mu_config_find_node(before->config, node->name)
+                                                 : NULL;
+
+        if (entry && entry->remote_kind == MU_REMOTE_KIND_REMOTE &&
+            entry->connection != MU_CONFIG_NONE &&
+            mu_config_find_primitive(review->config, node->name) == MU_CONFIG_NONE) {
+            const char *message = mu_text_make(
+                review->arena,
+                "remote node \"%s\" is unclean and might still be running resources; without its connection resource, the cluster cannot reconnect to the node, and still has to fence it",
+                node->name);
+
+            mu_rule_report(review, node->name, message)->remedies.advice = mu_text_make(
+                review->arena,
+                "if you have verified that the node is powered off, run \"muster node clearstate %s\"",
+                node->name);
+            return;
+        }
+    }
+}
+
 void
 mu_rule_check_fencing(struct mu_review *review)
 {
@@ -157,6 +187,7 @@ mu_rule_check_fencing(struct mu_review *review)
     }
     new_agents_check(review);
     prerequisites_check(review);
+    removed_connections_check(review);
     for (size_t i = 0; i < fencings->count; i++) {
         if (fencings->items[i].warning) {
             (void)mu_rule_report(review, fencings->items[i].node, fencings->items[i].warning);
