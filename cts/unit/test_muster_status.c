@@ -538,6 +538,17 @@ START_TEST(a_duplicate_explains_the_members_that_its_remedy_releases)
 }
 END_TEST
 
+START_TEST(a_node_that_has_not_joined_does_not_deny_resources)
+{
+    json_auto_t *alone = json_pack("{s:[], s:[]}", "nodes", "resources");
+    json_auto_t *joined = load("empty");
+
+    ck_assert_ptr_nonnull(
+        strstr(text_of(alone), "RESOURCES\n  unknown until this node has joined the cluster\n"));
+    ck_assert_ptr_nonnull(strstr(text_of(joined), "RESOURCES\n  none "));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -572,6 +583,7 @@ main(void)
     tcase_add_loop_test(tcase, a_failed_member_explains_the_members_that_need_it, 0, 2);
     tcase_add_test(tcase, groups_that_cannot_be_placed_for_one_reason_are_one_problem);
     tcase_add_test(tcase, a_duplicate_explains_the_members_that_its_remedy_releases);
+    tcase_add_test(tcase, a_node_that_has_not_joined_does_not_deny_resources);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);
