@@ -549,6 +549,41 @@ START_TEST(a_node_that_has_not_joined_does_not_deny_resources)
 }
 END_TEST
 
+#define MEMBER(id, fields) "{'id': '" id "', 'parent': 'g', " fields "}"
+#define GROUP(first, second) \
+    "{'id': 'g', 'kind': 'group'}, " MEMBER("a", first) ", " MEMBER("b", second)
+#define STARTING "'nodes': ['n1'], 'pending': 'start', 'serving': false"
+#define FAILED "'nodes': ['n1'], 'failed': true"
+
+/* Returns a status of JSON that has single quotes. */
+static json_t *
+parse(const char *quoted)
+{
+    char *text = mu_arena_strdup(&arena, quoted);
+    json_t *status;
+
+    for (char *at = text; (at = strchr(at, '\''));) {
+        *at = '"';
+    }
+    status = json_loads(text, 0, NULL);
+    ck_assert_ptr_nonnull(status);
+    return status;
+}
+
+START_TEST(only_a_member_that_serves_counts_as_started)
+{
+    static const char *const groups[][2] = {
+        {GROUP("'nodes': ['n1']", STARTING), "group 1/2  ● partly started"},
+        {GROUP("'nodes': ['n1']", FAILED), "group 1/2  ● partly started"},
+        {GROUP(STARTING, "'nodes': []"), "group 0/2  ◌ starting"},
+        {GROUP(FAILED, "'nodes': []"), "group 0/2  ✗ failed"},
+    };
+    json_auto_t *status = parse(mu_text_make(&arena, "{'resources': [%s]}", groups[_i][0]));
+
+    ck_assert_msg(strstr(text_of(status), groups[_i][1]), "%s", text_of(status));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -584,6 +619,7 @@ main(void)
     tcase_add_test(tcase, groups_that_cannot_be_placed_for_one_reason_are_one_problem);
     tcase_add_test(tcase, a_duplicate_explains_the_members_that_its_remedy_releases);
     tcase_add_test(tcase, a_node_that_has_not_joined_does_not_deny_resources);
+    tcase_add_loop_test(tcase, only_a_member_that_serves_counts_as_started, 0, 4);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

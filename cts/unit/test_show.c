@@ -1804,9 +1804,24 @@ START_TEST(a_member_needs_the_preceding_one_unless_it_has_a_fault_of_its_own)
 }
 END_TEST
 
+START_TEST(a_resource_does_not_serve_while_it_starts_or_stops)
+{
+    json_auto_t *answer = NULL;
+    const json_t *one;
+
+    place("web", NULL, 1, 1, NULL);
+    before[0].pending_task = _i == 0 ? "start" : "stop";
+    before[0].pending_node = _i == 2 ? 0 : 1; /* 2: the source of a live migration. */
+    answer = mu_show_status(&sight, &arena);
+    one = find(json_object_get(answer, "resources"), "id", "web");
+    ck_assert_int_eq(json_is_false(json_object_get(one, "serving")), _i < 2);
+}
+END_TEST
+
 static void
 add_recovery_tests(TCase *tcase)
 {
+    tcase_add_loop_test(tcase, a_resource_does_not_serve_while_it_starts_or_stops, 0, 3);
     tcase_add_loop_test(tcase, a_member_needs_the_preceding_one_unless_it_has_a_fault_of_its_own, 0,
                         sizeof(member_cases) / sizeof(member_cases[0]));
     tcase_add_loop_test(tcase, an_instance_beyond_clone_max_is_shown_until_it_has_stopped, 0, 4);

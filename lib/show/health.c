@@ -36,9 +36,10 @@ has_check(const struct mu_config *config, const struct mu_tree_item *item)
 }
 
 bool
-mu_health_is_in_transition(const struct mu_config *config, const struct mu_tree_item *item)
+mu_health_is_in_transition(const struct mu_tree_item *item)
 {
-    return item->pending && item->nodes_count == 1 && has_check(config, item) &&
+    /* After a live migration, the stop runs on the node that the instance has left. */
+    return item->pending && item->nodes_count == 1 && item->pending_node == item->nodes[0] &&
            mu_names_is_among(item->pending, "start stop");
 }
 
@@ -77,7 +78,7 @@ is_down(const struct mu_status_context *context, struct mu_history_index *histor
 
         if (one->nodes_count > 0 && !one->is_unknown && !one->is_failed &&
             has_carrier(context, one) &&
-            !(awaits_check && mu_health_is_in_transition(config, one)) &&
+            !(awaits_check && mu_health_is_in_transition(one)) &&
             (wanted != MU_ROLE_PROMOTED || one->role == MU_ROLE_PROMOTED)) {
             return false;
         }

@@ -15,8 +15,8 @@
 json_t *mu_health_list_down_resources(const struct mu_status_context *context,
                                       const struct mu_tree *tree, struct mu_arena *arena);
 
-/* Returns whether the instance has a health check, and is starting or stopping. It then counts as
- * active, but does not serve. */
-bool mu_health_is_in_transition(const struct mu_config *config, const struct mu_tree_item *item);
+/* Returns whether the instance is starting or stopping. It then counts as active for the scheduler,
+ * but does not serve. */
+bool mu_health_is_in_transition(const struct mu_tree_item *item);
 
 #endif /* MU_SHOW_HEALTH_H */

@@ -503,7 +503,7 @@ instance_json(const struct build *build, const struct mu_tree_item *item)
         "pending", item->next, "since", mu_show_time(since.ms), "since_inexact",
         since.is_inexact ? json_true() : NULL, "reason",
         item->reason, "state", state_word(item->role, item->is_failed, item->is_unknown));
-    if (mu_health_is_in_transition(build->sight->snapshot->config, item)) {
+    if (mu_health_is_in_transition(item)) {
         (void)json_object_set_new(entry, "serving", json_false());
     }
     if (replica) {

@@ -58,6 +58,8 @@ struct tally { /* Primitives below an item. */
     unsigned promoted;
     unsigned healthy;
     unsigned unknown; /* On an unclean node; neither active nor promoted. */
+    const char *transition; /* The operation of one that starts or stops, and so is not active. */
+    bool has_failed;  /* One has failed and has not stopped yet; it is not active. */
     bool has_partial; /* A replica has both active and stopped parts. */
     MU_VEC(const char *) nodes;
     MU_VEC(const char *) promoted_nodes;
@@ -591,6 +593,8 @@ count_replica(const struct page *page, const struct item *item, struct tally *ta
     tally->count++;
     tally->active += parts.active == parts.count;
     tally->has_partial |= parts.active > 0 && parts.active < parts.count;
+    tally->transition = tally->transition ? tally->transition : parts.transition;
+    tally->has_failed |= parts.has_failed;
     tally->promoted += parts.promoted > 0;
     tally->unknown += parts.unknown > 0;
     tally->healthy += parts.healthy == parts.count;
@@ -602,9 +606,12 @@ count_below(const struct page *page, const struct item *item,
             struct tally *tally)
 {
     bool is_unknown = mu_field_text_equals(item->json, "state", "unknown");
-    bool is_promoted = !is_unknown && mu_field_text_equals(item->json, "role", "Promoted");
-    bool is_active = !is_unknown && !json_is_false(json_object_get(item->json, "serving")) &&
-                     json_array_size(json_object_get(item->json, "nodes")) > 0;
+    bool is_placed = !is_unknown && json_array_size(json_object_get(item->json, "nodes")) > 0;
+    bool is_changing = is_placed && json_is_false(json_object_get(item->json, "serving"));
+    bool is_failed = is_placed && mu_field_is_true(item->json, "failed");
+    bool is_active = is_placed && !is_changing && !is_failed;
+    bool is_promoted = is_active && mu_field_text_equals(item->json, "role", "Promoted") &&
+                       !mu_field_text_equals(item->json, "pending", "promote");
     unsigned weight = (unsigned)mu_field_number(item->json, "weight");
 
     if (mu_field_text_equals(item->json, "kind", "replica")) {
@@ -621,6 +628,10 @@ count_below(const struct page *page, const struct item *item,
     weight = weight > 0 ? weight : 1;
     tally->count += weight;
     tally->active += is_active ? weight : 0;
+    if (is_changing && !tally->transition) {
+        tally->transition = mu_field_text(item->json, "pending");
+    }
+    tally->has_failed |= is_failed;
     tally->promoted += is_promoted ? weight : 0;
     tally->unknown += is_unknown ? weight : 0;
     tally->healthy += mu_status_fold_is_healthy(item->json) ? weight : 0;
@@ -761,7 +772,8 @@ fill_state(const struct page *page, struct mu_table_row *row,
         word = "unknown";
         color = MU_TABLE_RED;
         pending = NULL;
-    } else if (mu_field_is_true(item->json, "failed")) {
+    } else if (mu_field_is_true(item->json, "failed") ||
+               (tally->has_failed && tally->active == 0 && !tally->has_partial)) {
         mark = symbol(page, "✗", "x");
         word = "failed";
         color = MU_TABLE_RED;
@@ -774,6 +786,8 @@ fill_state(const struct page *page, struct mu_table_row *row,
         word = tally->active < tally->count ? "partly started" : "started";
         color =
             tally->healthy < tally->count ? MU_TABLE_YELLOW : MU_TABLE_GREEN;
+    } else if (!pending) {
+        pending = tally->transition;
     }
     if (pending) {
         mark = symbol(page, "◌", "~");

@@ -280,8 +280,9 @@ append_primitive_key(const struct fold *fold, const json_t *leaf, struct mu_text
         mu_text_buffer_add(key, "connection %s", mu_field_text_or(leaf, "target_role", ""));
         return;
     }
-    mu_text_buffer_add(key, "%s %s %d%d%d%d%d %s ", mu_field_text_or(leaf, "state", ""),
+    mu_text_buffer_add(key, "%s %s %d%d%d%d%d%d %s ", mu_field_text_or(leaf, "state", ""),
                        mu_field_text_or(leaf, "pending", ""), is_connection,
+                       json_is_false(json_object_get(leaf, "serving")),
                        mu_field_is_true(leaf, "implied"), mu_field_is_true(leaf, "blocked"),
                        mu_field_is_true(leaf, "managed"), mu_field_is_true(leaf, "explained"),
                        is_on_member ? first_node(leaf) : "");
