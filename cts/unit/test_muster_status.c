@@ -584,6 +584,18 @@ START_TEST(only_a_member_that_serves_counts_as_started)
 }
 END_TEST
 
+START_TEST(an_action_that_is_only_planned_has_no_age)
+{
+    json_auto_t *status = parse(mu_text_make(
+        &arena,
+        "{'now': '2027-01-01T00:00:42.000Z',"
+        " 'resources': [{'id': 'a', 'since': '2027-01-01T00:00:00.000Z', %s}]}",
+        _i ? STARTING : "'nodes': [], 'pending': 'start'"));
+
+    ck_assert_int_eq(strstr(text_of(status), "42s") != NULL, _i);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -620,6 +632,7 @@ main(void)
     tcase_add_test(tcase, a_duplicate_explains_the_members_that_its_remedy_releases);
     tcase_add_test(tcase, a_node_that_has_not_joined_does_not_deny_resources);
     tcase_add_loop_test(tcase, only_a_member_that_serves_counts_as_started, 0, 4);
+    tcase_add_loop_test(tcase, an_action_that_is_only_planned_has_no_age, 0, 2);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

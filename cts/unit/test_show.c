@@ -1818,9 +1818,48 @@ START_TEST(a_resource_does_not_serve_while_it_starts_or_stops)
 }
 END_TEST
 
+START_TEST(since_is_the_time_of_the_state_that_is_shown)
+{
+    struct mu_pending_op start = {
+        .op_id = 1, .node_id = 1, .op = {.resource = "web", .name = "start"}, .released_wall_ms = 9000};
+    json_auto_t *answer = NULL;
+    const json_t *one;
+
+    histories[0] = (struct mu_state_history){
+        .node_id = 1, .op = {.resource = "web", .name = "monitor"}, .slot = MU_SLOT_LAST, .changed_ms = 2000};
+    node_history.count = 1;
+    place("web", NULL, _i == 3 ? MU_PLAN_NONE : 0, 0, NULL);
+    if (_i == 0) {
+        before[0].pending_task = "start";
+        state.pending_ops = &start;
+        state.pending_ops_count = 1;
+    } else if (_i == 1) {
+        plan_nodes[0].is_unclean = true;
+        nodes[0].state = MU_NODE_STATE_UNCLEAN;
+        nodes[0].since_ms = 9000;
+    } else if (_i == 2) {
+        histories[1] = histories[0];
+        histories[1].slot = MU_SLOT_FAILURE;
+        histories[1].exit_reason = "";
+        histories[1].changed_ms = 9000;
+        node_history.count = 2;
+        before[0].is_failed = true;
+    } else {
+        nodes[2].state = MU_NODE_STATE_DOWN;
+        nodes[2].was_fenced = true;
+        nodes[2].since_ms = 9000;
+    }
+    answer = mu_show_status(&sight, &arena);
+    one = find(json_object_get(answer, "resources"), "id", "web");
+    ck_assert_str_eq(text_of(one, "since"), "1970-01-01T00:00:09.000Z");
+    ck_assert_int_eq(json_is_true(json_object_get(one, "since_inexact")), _i == 3);
+}
+END_TEST
+
 static void
 add_recovery_tests(TCase *tcase)
 {
+    tcase_add_loop_test(tcase, since_is_the_time_of_the_state_that_is_shown, 0, 4);
     tcase_add_loop_test(tcase, a_resource_does_not_serve_while_it_starts_or_stops, 0, 3);
     tcase_add_loop_test(tcase, a_member_needs_the_preceding_one_unless_it_has_a_fault_of_its_own, 0,
                         sizeof(member_cases) / sizeof(member_cases[0]));

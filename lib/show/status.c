@@ -34,6 +34,7 @@ struct build {
     uint32_t *listed_for; /* By node: the last call of places_build() that has listed it. */
     const struct mu_procedure_work *work; /* By node. */
     bool is_paused;       /* The fencing of remote nodes. */
+    int64_t fenced_ms;    /* The newest fencing of a node that is still down, or 0. */
     mu_replications replicas;
     json_t *down; /* See show/health.h. */
     const struct mu_leases *leases; /* Null: self-fencing is off. */
@@ -44,8 +45,36 @@ struct since {
     bool is_inexact; /* A probe has found the state then; it can be older. */
 };
 
-/* When an instance became what it is: of the newest result that is not a recurring one,
- * where it is active or else anywhere. */
+/* A fencing stops resources without a result, so older results prove nothing about that time. */
+static struct since
+stopped_since(const struct build *build, const struct mu_tree_item *item)
+{
+    const struct mu_history_summary all = mu_history_index_find(build->histories, item->resource);
+
+    return all.changed_ms != 0 && all.changed_ms < build->fenced_ms
+               ? (struct since){build->fenced_ms, true}
+               : (struct since){all.changed_ms, all.is_probe};
+}
+
+/* Returns when the pending operation of 'item' on 'node' was released, or 0. */
+static int64_t
+pending_since_ms(const struct mu_state *state, const struct mu_state_node *node,
+                 const struct mu_tree_item *item)
+{
+    const struct mu_pending_op *one = NULL;
+
+    while ((one = mu_state_next_pending_op(state, node, one))) {
+        if (mu_text_equal(one->op.resource, item->resource) &&
+            mu_text_equal(one->op.name, item->pending)) {
+            return one->released_wall_ms;
+        }
+    }
+    return 0;
+}
+
+/* When an instance got the state that is shown. The source of the time is that of the state: the
+ * loss of its node, a pending operation, a failure, or else the newest result that is not a
+ * recurring one. */
 static struct since
 since_of(const struct build *build, const struct mu_tree_item *item)
 {
@@ -57,10 +86,24 @@ since_of(const struct build *build, const struct mu_tree_item *item)
         place = mu_state_find_node_by_name(
             state, build->sight->snapshot->status->nodes[item->nodes[i]].name);
     }
-    if (!place) {
-        const struct mu_history_summary all = mu_history_index_find(build->histories, item->resource);
+    if (item->is_unknown) {
+        bool is_lost = place && (place->state == MU_NODE_STATE_UNCLEAN ||
+                                 place->state == MU_NODE_STATE_LOST_GRACE);
 
-        return (struct since){all.changed_ms, all.is_probe};
+        return (struct since){is_lost ? place->since_ms : 0, false};
+    }
+    if (!place) {
+        return stopped_since(build, item);
+    }
+    if (mu_health_is_in_transition(item) ||
+        (item->pending && mu_names_is_among(item->pending, "promote demote"))) {
+        return (struct since){pending_since_ms(state, place, item), false};
+    }
+    if (item->is_failed) {
+        last = mu_state_find_history(
+            state, &(struct mu_state_history){
+                       .node_id = place->id, .op.resource = item->resource, .slot = MU_SLOT_FAILURE});
+        return (struct since){last ? last->changed_ms : 0, false};
     }
     last = mu_evidence_find_last_op(state, place->id, item->resource);
     return last ? (struct since){last->changed_ms, mu_text_equal(last->op.name, "monitor")}
@@ -735,6 +778,21 @@ unprobed_mark_unknown(const struct mu_tree *tree)
     }
 }
 
+static int64_t
+newest_fencing_ms(const struct mu_state *state)
+{
+    int64_t newest_ms = 0;
+
+    for (uint32_t i = 0; state && i < state->nodes_count; i++) {
+        const struct mu_state_node *node = &state->nodes[i];
+
+        if (node->state == MU_NODE_STATE_DOWN && node->was_fenced && node->since_ms > newest_ms) {
+            newest_ms = node->since_ms;
+        }
+    }
+    return newest_ms;
+}
+
 json_t *
 mu_show_status(const struct mu_status_context *sight, struct mu_arena *scratch)
 {
@@ -767,6 +825,7 @@ mu_show_status(const struct mu_status_context *sight, struct mu_arena *scratch)
         }
     }
     build.is_paused = sight->state && mu_show_remote_diagnose_fence_pause(sight->state, scratch).message;
+    build.fenced_ms = newest_fencing_ms(sight->state);
     build.leases = mu_hazard_make_leases(sight, scratch);
     problems = mu_show_problems(sight, &build.tree, &is_degraded, scratch);
     build.down = mu_health_list_down_resources(sight, &build.tree, scratch);

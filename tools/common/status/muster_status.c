@@ -789,6 +789,12 @@ fill_state(const struct page *page, struct mu_table_row *row,
     } else if (!pending) {
         pending = tally->transition;
     }
+    /* "since" dates neither an action that is only planned, nor the loss of an instance. */
+    if ((pending && !tally->transition) ||
+        (tally->active > 0 && tally->active < tally->count && tally->promoted == 0 &&
+         !mu_field_text_equals(item->json, "kind", "group"))) {
+        since = NULL;
+    }
     if (pending) {
         mark = symbol(page, "◌", "~");
         word = pending_word(pending);
