@@ -596,6 +596,21 @@ START_TEST(an_action_that_is_only_planned_has_no_age)
 }
 END_TEST
 
+START_TEST(the_heading_names_the_services_that_do_not_serve)
+{
+    static const char names[] = "down: db; not known to serve: mail; not serving now: web";
+    json_auto_t *status =
+        parse("{'health': 'outage', 'unserved': [{'id': 'web', 'state': 'pending'},"
+              " {'id': 'db', 'state': 'down'}, {'id': 'mail', 'state': 'unknown'}]}");
+    struct mu_text_buffer line;
+
+    ck_assert_ptr_nonnull(strstr(heading_of(status), names));
+    mu_text_buffer_init(&line, &arena);
+    mu_muster_status_line_write(status, &line);
+    ck_assert_ptr_nonnull(strstr(line.data, names));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -633,6 +648,7 @@ main(void)
     tcase_add_test(tcase, a_node_that_has_not_joined_does_not_deny_resources);
     tcase_add_loop_test(tcase, only_a_member_that_serves_counts_as_started, 0, 4);
     tcase_add_loop_test(tcase, an_action_that_is_only_planned_has_no_age, 0, 2);
+    tcase_add_test(tcase, the_heading_names_the_services_that_do_not_serve);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

@@ -1856,9 +1856,31 @@ START_TEST(since_is_the_time_of_the_state_that_is_shown)
 }
 END_TEST
 
+START_TEST(a_service_is_unserved_even_during_its_recovery)
+{
+    static const char *const states[] = {"(none)", "pending", "unknown", "down", "unknown"};
+    json_auto_t *answer = NULL;
+    const json_t *unserved;
+
+    place("web", NULL, _i >= 3 ? MU_PLAN_NONE : 0, _i >= 3 ? MU_PLAN_NONE : 0, NULL);
+    place("ping", "ping:0", 0, 0, NULL);
+    place("ping", "ping:1", 1, 1, NULL);
+    before[0].pending_task = _i == 1 ? "start" : NULL;
+    plan_nodes[0].is_unclean = _i == 2;
+    sight.is_idle = _i >= 3;
+    sight.is_quorate = _i != 4;
+    answer = mu_show_status(&sight, &arena);
+    unserved = json_object_get(answer, "unserved");
+    ck_assert_str_eq(text_of(find(unserved, "id", "web"), "state"), states[_i]);
+    ck_assert_uint_eq(json_array_size(unserved), _i > 0);
+    ck_assert_int_eq(mu_text_equal(text_of(answer, "health"), "outage"), _i >= 3);
+}
+END_TEST
+
 static void
 add_recovery_tests(TCase *tcase)
 {
+    tcase_add_loop_test(tcase, a_service_is_unserved_even_during_its_recovery, 0, 5);
     tcase_add_loop_test(tcase, since_is_the_time_of_the_state_that_is_shown, 0, 4);
     tcase_add_loop_test(tcase, a_resource_does_not_serve_while_it_starts_or_stops, 0, 3);
     tcase_add_loop_test(tcase, a_member_needs_the_preceding_one_unless_it_has_a_fault_of_its_own, 0,

@@ -2,6 +2,7 @@
 #include "show/health.h"
 
 #include "base/array.h"
+#include "base/text.h"
 #include "model/address_link.h"
 #include "model/config_bundle.h"
 #include "model/failure_mark.h"
@@ -59,6 +60,15 @@ is_recovering(const struct mu_state *state, const char *resource)
     return false;
 }
 
+/* Returns whether 'one' has the 'wanted' role, or is getting it, on a node that is not unclean. */
+static bool
+is_up(const struct mu_status_context *context, const struct mu_tree_item *one, enum mu_role wanted)
+{
+    return one->nodes_count > 0 && !one->is_unknown && !one->is_failed &&
+           has_carrier(context, one) &&
+           (wanted != MU_ROLE_PROMOTED || one->role == MU_ROLE_PROMOTED);
+}
+
 /* 'copies' are all instances of one primitive. A busy cluster might yet place a
  * resource that the current plan does not, as after a probe or a promotion;
  * that is not assumed for a resource that has failed. */
@@ -76,10 +86,7 @@ is_down(const struct mu_status_context *context, struct mu_history_index *histor
     for (uint32_t i = 0; i < count; i++) {
         const struct mu_tree_item *one = copies[i];
 
-        if (one->nodes_count > 0 && !one->is_unknown && !one->is_failed &&
-            has_carrier(context, one) &&
-            !(awaits_check && mu_health_is_in_transition(one)) &&
-            (wanted != MU_ROLE_PROMOTED || one->role == MU_ROLE_PROMOTED)) {
+        if (is_up(context, one, wanted) && !(awaits_check && mu_health_is_in_transition(one))) {
             return false;
         }
         is_paused |= one->is_unknown && context->snapshot->status->is_remote_fencing_paused;
@@ -91,71 +98,157 @@ is_down(const struct mu_status_context *context, struct mu_history_index *histor
            (!is_placed && mu_history_index_find(histories, copies[0]->resource).has_failed);
 }
 
-/* The service of a bundle without a primitive is its containers. */
-static bool
-is_bundle_down(const struct mu_status_context *context, struct mu_history_index *histories,
-               const struct mu_tree_item *bundle, const enum mu_role *roles)
+/* What clients get of a service, from best to worst. */
+enum service { SERVICE_UP, SERVICE_PENDING, SERVICE_UNKNOWN, SERVICE_DOWN };
+
+/* Unlike is_down(), this gives no credit for a recovery that is in progress. */
+static enum service
+service_of(const struct mu_status_context *context, struct mu_tree_item *const *copies,
+           uint32_t count, enum mu_role wanted, bool is_listed_down)
 {
+    /* Another partition might run the service, and without a plan nothing is probed. */
+    bool is_unknown = !context->is_quorate || context->plan->suspension;
+
+    for (uint32_t i = 0; i < count; i++) {
+        const struct mu_tree_item *one = copies[i];
+
+        if (!is_listed_down && is_up(context, one, wanted) && !one->is_held &&
+            !mu_health_is_in_transition(one) &&
+            !(wanted == MU_ROLE_PROMOTED && mu_text_equal_or_null(one->pending, "promote"))) {
+            return SERVICE_UP;
+        }
+        is_unknown |= one->is_unknown || one->is_held || one->is_unseen;
+    }
+    return is_unknown ? SERVICE_UNKNOWN : is_listed_down ? SERVICE_DOWN : SERVICE_PENDING;
+}
+
+struct listing {
+    const struct mu_status_context *context;
+    struct mu_history_index histories;
+    const enum mu_role *roles; /* As mu_wanted_roles() returns them. */
+    enum service *services;    /* By top-level resource: the worst of its parts. */
+    json_t *down;
+};
+
+static void
+service_record(struct listing *listing, uint32_t index, enum service service, bool is_listed_down)
+{
+    const struct mu_config_resource *resources = listing->context->snapshot->config->resources;
+
+    if (is_listed_down) {
+        (void)json_array_append_new(listing->down, json_string(resources[index].id));
+    }
+    while (resources[index].parent != MU_CONFIG_NONE) {
+        index = resources[index].parent;
+    }
+    if (service > listing->services[index]) {
+        listing->services[index] = service;
+    }
+}
+
+/* The service of a bundle without a primitive is its containers. */
+static void
+bundle_record(struct listing *listing, const struct mu_tree_item *bundle)
+{
+    const struct mu_status_context *context = listing->context;
+    enum service best = SERVICE_DOWN;
     bool has_wanted = false;
+    bool are_down = true;
 
     if (bundle->kind != MU_RESOURCE_BUNDLE ||
         mu_config_bundle_primitive(context->snapshot->config, bundle->index) != MU_CONFIG_NONE) {
-        return false;
+        return;
     }
     for (size_t i = 0; i < bundle->children.count; i++) {
         struct mu_tree_item *const *part = &bundle->children.items[i];
 
-        if ((*part)->part == MU_TREE_PART_CONTAINER && roles[(*part)->index] > MU_ROLE_STOPPED) {
-            if (!is_down(context, histories, part, 1, MU_ROLE_STARTED)) {
-                return false;
-            }
+        if ((*part)->part == MU_TREE_PART_CONTAINER &&
+            listing->roles[(*part)->index] > MU_ROLE_STOPPED) {
+            bool is_part_down = is_down(context, &listing->histories, part, 1, MU_ROLE_STARTED);
+            enum service service = service_of(context, part, 1, MU_ROLE_STARTED, is_part_down);
+
+            best = service < best ? service : best;
+            are_down = are_down && is_part_down;
             has_wanted = true;
         }
     }
-    return has_wanted;
+    if (has_wanted) {
+        service_record(listing, bundle->index, best, are_down);
+    }
 }
 
-json_t *
-mu_health_list_down_resources(const struct mu_status_context *context, const struct mu_tree *tree,
-                              struct mu_arena *arena)
+static void
+primitive_record(struct listing *listing, const mu_replications *replicas,
+                 struct mu_tree_item *const *copies, uint32_t count)
 {
-    struct mu_history_index histories = {.state = context->state, .arena = arena};
-    json_t *down = json_array();
-    const enum mu_role *roles;
+    const struct mu_status_context *context = listing->context;
+    const struct mu_tree_item *first = copies[0];
+    const uint32_t index = first->index;
+    enum mu_role wanted;
+    bool is_listed;
+
+    if (index == MU_CONFIG_NONE || first->is_connection ||
+        context->snapshot->config->resources[index].is_implied) {
+        return;
+    }
+    wanted = listing->roles[index];
+    /* The plan does not manage what waits for a paused fencing, or for a connection. */
+    if (wanted == MU_ROLE_STOPPED && first->is_managed && !first->is_disabled) {
+        if (first->is_unknown && context->snapshot->status->nodes[first->nodes[0]].is_remote) {
+            wanted = MU_ROLE_STARTED;
+        } else if (first->is_held) {
+            service_record(listing, index,
+                           service_of(context, copies, count, MU_ROLE_STARTED, false), false);
+        }
+    }
+    if (wanted > MU_ROLE_STOPPED) {
+        is_listed = mu_replication_is_blocked(replicas, index) ||
+                    is_down(context, &listing->histories, copies, count, wanted);
+        service_record(listing, index, service_of(context, copies, count, wanted, is_listed),
+                       is_listed);
+    }
+}
+
+struct mu_health_lists
+mu_health_list_resources(const struct mu_status_context *context, const struct mu_tree *tree,
+                         struct mu_arena *arena)
+{
+    static const char *const names[] = {
+        [SERVICE_PENDING] = "pending",
+        [SERVICE_UNKNOWN] = "unknown",
+        [SERVICE_DOWN] = "down",
+    };
+    const struct mu_health_lists lists = {json_array(), json_array()};
+    struct listing listing = {.context = context,
+                              .histories = {.state = context->state, .arena = arena},
+                              .down = lists.down};
+    const struct mu_config *config;
     mu_replications replicas;
 
     if (!context->snapshot) {
-        return down;
+        return lists;
     }
+    config = context->snapshot->config;
     replicas = mu_replication_list(arena, context->snapshot, context->plan);
-    roles = mu_wanted_roles(arena, context->snapshot, context->plan);
+    listing.roles = mu_wanted_roles(arena, context->snapshot, context->plan);
+    listing.services = mu_arena_new(arena, enum service, (size_t)config->resources_count + 1);
     for (uint32_t i = 0, end; i < tree->instances_count; i = end) {
-        const struct mu_tree_item *first = tree->instances[i];
-        uint32_t index = first->index;
-        enum mu_role wanted = index == MU_CONFIG_NONE ? MU_ROLE_STOPPED : roles[index];
-
-        /* The plan does not manage what waits for a paused fencing. */
-        if (index != MU_CONFIG_NONE && wanted == MU_ROLE_STOPPED && first->is_unknown &&
-            first->is_managed && !first->is_disabled &&
-            context->snapshot->status->nodes[first->nodes[0]].is_remote) {
-            wanted = MU_ROLE_STARTED;
-        }
         end = i + 1;
-        while (end < tree->instances_count && tree->instances[end]->index == index) {
+        while (end < tree->instances_count &&
+               tree->instances[end]->index == tree->instances[i]->index) {
             end++;
         }
-        if (wanted > MU_ROLE_STOPPED && !first->is_connection &&
-            !context->snapshot->config->resources[index].is_implied &&
-            (mu_replication_is_blocked(&replicas, index) ||
-             is_down(context, &histories, &tree->instances[i], end - i, wanted))) {
-            (void)json_array_append_new(
-                down, json_string(context->snapshot->config->resources[index].id));
-        }
+        primitive_record(&listing, &replicas, &tree->instances[i], end - i);
     }
     for (size_t i = 0; i < tree->items.count; i++) {
-        if (is_bundle_down(context, &histories, tree->items.items[i], roles)) {
-            (void)json_array_append_new(down, json_string(tree->items.items[i]->id));
+        bundle_record(&listing, tree->items.items[i]);
+    }
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        if (listing.services[i] != SERVICE_UP) {
+            (void)json_array_append_new(lists.unserved,
+                                        json_pack("{s:s, s:s}", "id", config->resources[i].id,
+                                                  "state", names[listing.services[i]]));
         }
     }
-    return down;
+    return lists;
 }

@@ -799,6 +799,7 @@ mu_show_status(const struct mu_status_context *sight, struct mu_arena *scratch)
     struct mu_history_index histories = {.state = sight->state, .arena = scratch};
     struct build build = {.sight = sight, .arena = scratch, .histories = &histories};
     bool is_degraded = false;
+    struct mu_health_lists lists;
     json_t *problems;
 
     if (sight->snapshot) {
@@ -828,14 +829,16 @@ mu_show_status(const struct mu_status_context *sight, struct mu_arena *scratch)
     build.fenced_ms = newest_fencing_ms(sight->state);
     build.leases = mu_hazard_make_leases(sight, scratch);
     problems = mu_show_problems(sight, &build.tree, &is_degraded, scratch);
-    build.down = mu_health_list_down_resources(sight, &build.tree, scratch);
+    lists = mu_health_list_resources(sight, &build.tree, scratch);
+    build.down = lists.down;
     held_mark_unknown(&build.tree);
     if (sight->snapshot && sight->plan->suspension) {
         unprobed_mark_unknown(&build.tree);
     }
-    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o*}", "now",
+    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o*}", "now",
                      mu_show_time(sight->wall_ms), "health",
-                     health_of(&build, is_degraded), "down", build.down, "cluster",
+                     health_of(&build, is_degraded), "down", build.down, "unserved",
+                     lists.unserved, "cluster",
                      cluster_build(sight, build.leases, build.down, scratch), "nodes",
                      nodes_build(&build), "resources", resources_build(&build), "problems",
                      problems, "fencing", mu_show_fencing(sight, scratch), "overrides",

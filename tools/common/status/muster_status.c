@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/index.h"
+#include "base/name_ranges.h"
 #include "base/steps.h"
 #include "base/time.h"
 #include "base/vec.h"
@@ -22,6 +23,7 @@ enum {
     ROWS_UNFOLDED_MAX = 14, /* More healthy resources are folded by node. */
     FENCING_NEWS_MS = 86400000, /* So long a node that is back shows it. */
     SAME_MOMENT_MS = 1000,
+    UNSERVED_LENGTH = 30, /* Further names in the heading are counted. */
     COLUMN_NAME = 0,
     COLUMN_STATE,
     COLUMN_NODE,
@@ -199,6 +201,7 @@ write_header(const struct page *page)
                                                             : mu_muster_status_exit(page->status);
     struct mu_arena *arena = page->text->arena;
     const char *device = mu_muster_status_device(page->status, arena);
+    const char *unserved = mu_muster_status_unserved(page->whole, arena);
     unsigned column;
 
     mu_text_buffer_add(page->text, "cluster %s  ", name ? name : "(unnamed)");
@@ -209,6 +212,9 @@ write_header(const struct page *page)
     column = 12 + mu_table_length(name) + (unsigned)strlen(words[health].word);
     if (mu_field_is_true(cluster, "remote_fencing_paused")) {
         add_piece(page, &column, "FENCING PAUSED");
+    }
+    if (unserved) {
+        add_piece(page, &column, unserved);
     }
     add_piece(page, &column,
               mu_text_make(arena, "%s, %s",
@@ -1189,6 +1195,34 @@ mu_muster_status_summarize_problems(const json_t *status, struct mu_arena *arena
                                 mu_field_text_or(first, "what", "cluster"),
                                 mu_field_text_or(first, "text", ""))
                  : NULL;
+}
+
+const char *
+mu_muster_status_unserved(const json_t *status, struct mu_arena *arena)
+{
+    static const char *const labels[][2] = {
+        {"down", "down"}, {"unknown", "not known to serve"}, {"pending", "not serving now"}};
+    struct mu_text_buffer text;
+
+    if (mu_field_text(json_object_get(status, "cluster"), "waiting_for")) {
+        return NULL;
+    }
+    mu_text_buffer_init(&text, arena);
+    for (size_t i = 0; i < sizeof(labels) / sizeof(labels[0]); i++) {
+        MU_VEC(const char *) names = {0};
+
+        mu_field_foreach(one, status, "unserved") {
+            if (mu_field_text_equals(one, "state", labels[i][0])) {
+                *mu_vec_add(arena, &names) = mu_field_text_or(one, "id", "?");
+            }
+        }
+        if (names.count > 0) {
+            mu_text_buffer_add(&text, "%s%s: %s", text.length ? "; " : "", labels[i][1],
+                               mu_name_ranges_format(arena, names.items, names.count,
+                                                     UNSERVED_LENGTH));
+        }
+    }
+    return text.data;
 }
 
 const char *

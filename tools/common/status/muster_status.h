@@ -65,6 +65,10 @@ const char *mu_muster_status_nodes(const json_t *status, const char *state,
 /* Returns whether a healthy cluster of several nodes tolerates no node failure. */
 bool mu_muster_status_is_at_risk(const json_t *status);
 
+/* Returns "down: db; not serving now: web", or null if all services serve or the cluster has not
+ * started. */
+const char *mu_muster_status_unserved(const json_t *status, struct mu_arena *arena);
+
 /* Returns the failure tolerance as text, or null if it is unknown. */
 const char *mu_muster_status_verdict(const json_t *status);
 

@@ -10,6 +10,7 @@ mu_muster_status_line_write(const json_t *status, struct mu_text_buffer *text)
     static const char *const words[] = {"OK", "DEGRADED", "OUTAGE"};
     const json_t *cluster = json_object_get(status, "cluster");
     const char *problems = mu_muster_status_summarize_problems(status, text->arena);
+    const char *unserved = mu_muster_status_unserved(status, text->arena);
     const char *name = mu_field_text(cluster, "name");
 
     mu_text_buffer_add(text, "CLUSTER %s: %s%s%s, %s",
@@ -22,6 +23,9 @@ mu_muster_status_line_write(const json_t *status, struct mu_text_buffer *text)
     }
     if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
         mu_text_buffer_add(text, ", fencing disabled");
+    }
+    if (unserved) {
+        mu_text_buffer_add(text, ", %s", unserved);
     }
     if (problems) {
         mu_text_buffer_add(text, ", %s", problems);
