@@ -1877,9 +1877,40 @@ START_TEST(a_service_is_unserved_even_during_its_recovery)
 }
 END_TEST
 
+START_TEST(a_fencing_shows_its_delay_until_it_has_passed)
+{
+    static const char fencing[] =
+        "<configuration><crm_config/><nodes/><resources><primitive id='f' class='stonith' "
+        "type='fence_x'><instance_attributes id='i'><nvpair id='i1' name='pcmk_delay_base' "
+        "value='10s'/><nvpair id='i2' name='pcmk_host_list' value='node3'/>"
+        "</instance_attributes></primitive></resources><constraints/></configuration>";
+    struct mu_state_fence fence = {.target_id = 3, .action = "reboot", .device = "f", .reason = "",
+                                   .cause = "", .attempt = 1, .asked_wall_ms = 1000};
+    json_auto_t *answer = NULL;
+    struct mu_errbuf err;
+    struct mu_doc *doc;
+
+    ck_assert_int_eq(
+        mu_doc_parse((struct mu_span){(const unsigned char *)fencing, strlen(fencing)}, &doc, &err), 0);
+    ck_assert_int_eq(mu_config_read(&arena, doc, MU_CONFIG_STRICT, &state.config, &err), 0);
+    mu_doc_free(doc);
+    snapshot.config = state.config;
+    nodes[2].state = MU_NODE_STATE_UNCLEAN;
+    state.fences = &fence;
+    state.fences_count = 1;
+    sight.wall_ms = _i ? 11000 : 4000;
+    answer = mu_show_status(&sight, &arena);
+    ck_assert_ptr_nonnull(
+        strstr(text_of(find(json_object_get(answer, "problems"), "what", "node3"), "next"),
+               _i ? "fencing is in progress;"
+                  : "fencing is waiting for its delay of 10s, until 1970-01-01T00:00:11Z;"));
+}
+END_TEST
+
 static void
 add_recovery_tests(TCase *tcase)
 {
+    tcase_add_loop_test(tcase, a_fencing_shows_its_delay_until_it_has_passed, 0, 2);
     tcase_add_loop_test(tcase, a_service_is_unserved_even_during_its_recovery, 0, 5);
     tcase_add_loop_test(tcase, since_is_the_time_of_the_state_that_is_shown, 0, 4);
     tcase_add_loop_test(tcase, a_resource_does_not_serve_while_it_starts_or_stops, 0, 3);

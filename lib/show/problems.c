@@ -308,12 +308,32 @@ add_cluster(struct report *report)
     }
 }
 
+/* Returns the delay that 'fence' is waiting for, or null. A cached status cannot count down. */
 static const char *
-fencing_progress(const struct report *report, const struct mu_state_node *node)
+fencing_delay_describe(const struct report *report, const struct mu_state_fence *fence)
+{
+    struct mu_fence_attempt attempt;
+    char span[MU_TIME_SIZE];
+    char end[MU_TIME_SIZE];
+
+    if (fence->state != MU_FENCE_RUNNING || !report->sight->state->config ||
+        !mu_fence_describe(report->sight->state, fence, report->arena, &attempt) ||
+        attempt.delay_ms <= 0 || fence->asked_wall_ms + attempt.delay_ms <= report->sight->wall_ms) {
+        return NULL;
+    }
+    mu_time_span(attempt.delay_ms, span);
+    mu_time_format(fence->asked_wall_ms + attempt.delay_ms, end);
+    return mu_text_make(report->arena, "its delay of %s, until %.19sZ", span, end);
+}
+
+static const char *
+fencing_progress(const struct report *report, const struct mu_state_node *node,
+                 const struct mu_state_fence *fence)
 {
     const char *wait = mu_self_fencing_describe_wait(
         mu_hazard_make_leases(report->sight, report->arena), node->name, report->arena);
 
+    wait = wait ? wait : fencing_delay_describe(report, fence);
     return mu_text_make(report->arena,
                         "fencing is %s%s; its resources are recovered when fencing succeeds",
                         wait ? "waiting for " : "in progress", wait ? wait : "");
@@ -368,7 +388,7 @@ add_unclean(struct report *report, const struct mu_state_node *node)
                           ? "fencing has failed and is being retried; its resources are "
                             "recovered when fencing succeeds"
                       : fence
-                          ? fencing_progress(report, node)
+                          ? fencing_progress(report, node, fence)
                       : mu_grace_rejoin_ms(state, node) > 0
                           ? "quorum has just returned; the node is fenced unless it rejoins shortly"
                       : is_stopped_by_quorum(report)
