@@ -14,6 +14,7 @@
 #include "doc/doc.h"
 #include "explain/annotate.h"
 #include "explain/why.h"
+#include "model/failure_mark.h"
 #include "show/hazard.h"
 #include "show/readiness.h"
 #include "show/show.h"
@@ -1907,9 +1908,31 @@ START_TEST(a_fencing_shows_its_delay_until_it_has_passed)
 }
 END_TEST
 
+START_TEST(lost_quorum_does_not_revive_a_recovered_failure)
+{
+    const struct mu_failure_mark mark = {
+        .resource = "web", .count = 1, .phase = _i ? MU_SERIES_FAILED : MU_SERIES_STABLE};
+    struct mu_pair attribute = mu_failure_mark_format(&arena, &mark);
+    json_auto_t *answer = NULL;
+    const json_t *problems;
+
+    fail_web();
+    nodes[0].attributes = &attribute;
+    nodes[0].attributes_count = 1;
+    place("web", NULL, MU_PLAN_NONE, MU_PLAN_NONE, "no quorum");
+    sight.is_quorate = false;
+    answer = mu_show_status(&sight, &arena);
+    problems = json_object_get(answer, "problems");
+    ck_assert_str_eq(text_of(find(problems, "what", "web"), "severity"), _i ? "error" : "notice");
+    ck_assert_ptr_null(find(problems, "remedy", "cleanup"));
+    ck_assert_int_eq(find(problems, "text", "stopped: no quorum") != NULL, !_i);
+}
+END_TEST
+
 static void
 add_recovery_tests(TCase *tcase)
 {
+    tcase_add_loop_test(tcase, lost_quorum_does_not_revive_a_recovered_failure, 0, 2);
     tcase_add_loop_test(tcase, a_fencing_shows_its_delay_until_it_has_passed, 0, 2);
     tcase_add_loop_test(tcase, a_service_is_unserved_even_during_its_recovery, 0, 5);
     tcase_add_loop_test(tcase, since_is_the_time_of_the_state_that_is_shown, 0, 4);

@@ -18,6 +18,7 @@
 #include "replica/old_reason.h"
 #include "replica/unproven.h"
 #include "show/degraded.h"
+#include "show/health.h"
 
 enum { RC_WORDS_COUNT = 10, ACTIONS_NAMED_MAX = 4 };
 
@@ -431,6 +432,60 @@ is_expired_probe(const struct mu_status_context *sight, const struct mu_state_hi
            !mu_evidence_is_failure(last);
 }
 
+bool
+mu_failures_is_stopped_by_quorum(const struct mu_status_context *context)
+{
+    const struct mu_config *config = context->state->config;
+
+    return !context->is_quorate && config && config->options.quorum_policy != MU_QUORUM_IGNORE;
+}
+
+bool
+mu_failures_are_superseded(const struct mu_status_context *context,
+                           const struct mu_tree_item *instance)
+{
+    return instance && (mu_failures_is_stopped_by_quorum(context) || instance->is_unknown) &&
+           !instance->is_failed && !instance->is_blocked &&
+           !mu_health_is_recovering(context->state, instance->resource);
+}
+
+/* Adds the notice for a failure that is not why 'instance' is out of service, if that is so. No
+ * later start repairs a failed probe or stop on another node. */
+static bool
+add_superseded(struct report *report, const struct mu_state_node *node,
+               const struct mu_state_history *failure, const struct mu_tree_item *instance)
+{
+    if (!mu_failures_are_superseded(report->sight, instance) || is_well(report, instance, node) ||
+        (failure->op.interval_ms == 0 && mu_names_is_among(failure->op.name, "monitor stop"))) {
+        return false;
+    }
+    add(report, &(struct mu_diagnostic){
+                    .severity = MU_SEVERITY_NOTICE,
+                    .object = failure->op.resource,
+                    .node = node->name,
+                    .message = failure_text(node, failure, report->arena),
+                    .detail = instance->is_unknown
+                                  ? "this failure is over, but the resource's state is now unknown"
+                                  : "this failure is over, but the resource now waits for quorum",
+                    .since_ms = failure->changed_ms});
+    return true;
+}
+
+/* Completes the problem of a failure whose 'instance' is neither well nor blocked. */
+static void
+advise_recovery(struct report *report, const struct mu_state_history *failure,
+                const struct mu_tree_item *instance, struct mu_diagnostic *problem)
+{
+    problem->severity = instance && instance->is_disabled ? MU_SEVERITY_NOTICE : MU_SEVERITY_ERROR;
+    problem->detail = next_steps(report, failure);
+    if (instance && instance->index != MU_CONFIG_NONE) {
+        advise_correction(report->arena, failure, instance->id, problem);
+    }
+    if (mu_failures_is_stopped_by_quorum(report->sight)) {
+        problem->remedies = (struct mu_remedies){0}; /* A cleanup would start nothing. */
+    }
+}
+
 static void
 add_failure(struct report *report, const struct mu_state_history *failure)
 {
@@ -444,12 +499,13 @@ add_failure(struct report *report, const struct mu_state_history *failure)
         return;
     }
     instance = find_instance(report, failure->op.resource, node->name);
-    if (is_expired_probe(report->sight, failure, instance)) {
-        return;
-    }
     if (instance && instance->is_connection && !instance->is_blocked &&
         report->sight->snapshot->config->resources[instance->index].container == MU_CONFIG_NONE) {
         return; /* See show/remote.h. That of a guest restarts its container, and can run out. */
+    }
+    if (is_expired_probe(report->sight, failure, instance) ||
+        add_superseded(report, node, failure, instance)) {
+        return;
     }
     if (node->state == MU_NODE_STATE_UNCLEAN && instance && instance->is_unknown) {
         /* A cleanup does not help: only fencing ends this state. */
@@ -493,12 +549,7 @@ add_failure(struct report *report, const struct mu_state_history *failure)
         problem.detail = "blocked: the cluster takes no further action on the resource until you "
                          "clean up the failure";
     } else {
-        problem.severity =
-            instance && instance->is_disabled ? MU_SEVERITY_NOTICE : MU_SEVERITY_ERROR;
-        problem.detail = next_steps(report, failure);
-        if (instance && instance->index != MU_CONFIG_NONE) {
-            advise_correction(arena, failure, instance->id, &problem);
-        }
+        advise_recovery(report, failure, instance, &problem);
     }
     add(report, &problem);
 }

@@ -34,4 +34,12 @@ void mu_failures_add_live_drills(const struct mu_state_node *node, struct mu_dia
 int64_t mu_failures_get_timeout_ms(const struct mu_status_context *context,
                                    const struct mu_tree_item *instance);
 
+/* Returns whether this partition lacks a quorum that its resources need. */
+bool mu_failures_is_stopped_by_quorum(const struct mu_status_context *context);
+
+/* Returns whether 'instance', which may be null, has recovered from its failures, and the loss of
+ * quorum or of its node now determines its state. A cleanup is then no remedy. */
+bool mu_failures_are_superseded(const struct mu_status_context *context,
+                                const struct mu_tree_item *instance);
+
 #endif /* MU_SHOW_FAILURES_H */

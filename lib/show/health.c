@@ -44,9 +44,8 @@ mu_health_is_in_transition(const struct mu_tree_item *item)
            mu_names_is_among(item->pending, "start stop");
 }
 
-/* Returns whether no start has succeeded since the last failure. */
-static bool
-is_recovering(const struct mu_state *state, const char *resource)
+bool
+mu_health_is_recovering(const struct mu_state *state, const char *resource)
 {
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *node = &state->nodes[i];
@@ -79,7 +78,7 @@ is_down(const struct mu_status_context *context, struct mu_history_index *histor
     const struct mu_config *config = context->snapshot->config;
     bool awaits_check =
         has_check(config, copies[0]) &&
-        MU_ANY(copy, copies, count, is_recovering(context->state, (*copy)->resource));
+        MU_ANY(copy, copies, count, mu_health_is_recovering(context->state, (*copy)->resource));
     bool is_placed = false;
     bool is_paused = false;
 

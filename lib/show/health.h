@@ -26,4 +26,7 @@ struct mu_health_lists mu_health_list_resources(const struct mu_status_context *
  * but does not serve. */
 bool mu_health_is_in_transition(const struct mu_tree_item *item);
 
+/* Returns whether no start of the history id 'resource' has succeeded since its last failure. */
+bool mu_health_is_recovering(const struct mu_state *state, const char *resource);
+
 #endif /* MU_SHOW_HEALTH_H */

@@ -342,10 +342,7 @@ fencing_progress(const struct report *report, const struct mu_state_node *node,
 static bool
 is_stopped_by_quorum(const struct report *report)
 {
-    const struct mu_config *config = report->sight->state->config;
-
-    return !report->sight->is_quorate && config &&
-           config->options.quorum_policy != MU_QUORUM_IGNORE;
+    return mu_failures_is_stopped_by_quorum(report->sight);
 }
 
 static void
@@ -905,7 +902,8 @@ remedies_of(const struct report *report, const struct mu_tree_item *instance)
             .command = mu_text_make(report->arena, "muster resource refresh %s", duplicate->id)};
     }
     /* A fail count can outlive the record of its failure, as after a change of the agent. */
-    if (instance->is_blocked || is_banned_by(report, instance, MU_REASON_THRESHOLD) ||
+    if (instance->is_blocked ||
+        (is_banned_by(report, instance, MU_REASON_THRESHOLD) && !is_stopped_by_quorum(report)) ||
         is_banned_by(report, instance, MU_REASON_MULTIPLE_ACTIVE)) {
         return (struct mu_remedies){.action = "cleanup",
                                     .command = cleanup_command(report, instance)};
@@ -924,7 +922,8 @@ add_unplaced(struct report *report)
 
         if ((!one->is_blocked && !one->is_duplicated && is_excused(one) &&
              (one->is_disabled || !is_banned_by(report, one, MU_REASON_MULTIPLE_ACTIVE))) ||
-            mu_history_index_find(&report->histories, one->resource).has_failed) {
+            (mu_history_index_find(&report->histories, one->resource).has_failed &&
+             !mu_failures_are_superseded(report->sight, one))) {
             continue;
         }
         add(report,
