@@ -29,6 +29,8 @@
 /* A fencing that fails begins again after a pause that grows to this. */
 static const int64_t PAUSE_MS_MAX = 30000;
 static const int64_t RESULT_SLACK_MS = 5000;
+/* The time of the state advances once a second. */
+static const int64_t CLOCK_LAG_MS = 1000;
 /* To end an agent does not take back what it has told its device. */
 static const int64_t LATE_MS = 10000;
 /* An agent that a lease has overtaken occupies its device for at most so long. */
@@ -1066,6 +1068,13 @@ mu_fence_end(struct mu_apply *apply, uint32_t target_id, bool is_down,
     }
 }
 
+/* Returns when the agent of the running 'attempt' begins, after its delay. */
+static int64_t
+agent_begin_ms(const struct mu_state_fence *fence, const struct mu_fence_attempt *attempt)
+{
+    return fence->due_ms - attempt->answer_ms - RESULT_SLACK_MS;
+}
+
 void
 mu_fence_end_by_boot(struct mu_apply *apply, struct mu_state_node *target)
 {
@@ -1078,7 +1087,7 @@ mu_fence_end_by_boot(struct mu_apply *apply, struct mu_state_node *target)
     /* A virtual machine can be back before the agent has exited. */
     if (fence && fence->state == MU_FENCE_RUNNING && fence->rounds == 0 && !*fence->reason &&
         mu_fence_describe(apply->state, fence, apply->scratch, &attempt) && !attempt.is_lease) {
-        const int64_t began_ms = fence->due_ms - attempt.answer_ms - RESULT_SLACK_MS;
+        const int64_t began_ms = agent_begin_ms(fence, &attempt);
 
         mu_fence_race_measure(apply->state, fence, apply->state->time_ms - began_ms);
         is_delayed = attempt.delay_ms > 0 && apply->state->time_ms < began_ms &&
@@ -1095,6 +1104,21 @@ mu_fence_end_by_boot(struct mu_apply *apply, struct mu_state_node *target)
     }
 }
 
+/* A node that returns during the delay has only been out of reach. Fencing it would be needless, and
+ * after a split of two nodes it could be the one that the delay should protect. The agent can still
+ * begin while the target is admitted, so mu_fence_end() allows for a late command. */
+static bool
+is_loss_in_delay(const struct mu_state *state, const struct mu_state_fence *fence,
+                 const struct mu_fence_attempt *attempt)
+{
+    const struct mu_state_node *target = mu_state_find_node(state, fence->target_id);
+
+    return mu_state_level(state) >= MU_FEATURE_RETURN_IN_DELAY && attempt->delay_ms > 0 &&
+           !fence->client && !*fence->cause_resource &&
+           !mu_state_get_attribute(target, "terminate") &&
+           state->time_ms + CLOCK_LAG_MS < agent_begin_ms(fence, attempt);
+}
+
 /* A guard only withholds grants, which it can stop doing. A target that is not armed might be
  * fenced through an SBD device by the real agent. */
 bool
@@ -1103,9 +1127,14 @@ mu_fence_is_cancellable(const struct mu_state *state, const struct mu_state_fenc
 {
     struct mu_fence_attempt attempt;
 
-    return fence->state != MU_FENCE_RUNNING ||
-           (mu_fence_describe(state, fence, arena, &attempt) && attempt.is_lease &&
-            (!attempt.is_sbd || mu_fence_lease_is_armed(state, fence->target_id)));
+    if (fence->state != MU_FENCE_RUNNING) {
+        return true;
+    }
+    if (!mu_fence_describe(state, fence, arena, &attempt)) {
+        return false;
+    }
+    return attempt.is_lease ? !attempt.is_sbd || mu_fence_lease_is_armed(state, fence->target_id)
+                            : is_loss_in_delay(state, fence, &attempt);
 }
 
 void
