@@ -317,6 +317,16 @@ class RestartWithoutQuorum(LabTest):
         self.assertTrue(lab.is_on("node1"))
 
 
+class UncleanNode(JobTest):
+    def test_a_task_on_an_unclean_node_is_shown_as_unknown(self):
+        number = self.submit("--node", "node3", "--", "sleep", "4712")
+        self.lab.wait(lambda: self.lab.processes("node3", "^sleep 4712"), "the task runs")
+        self.assertIsNone(self.reason(number))
+        self.lab.fence_mode("fail")
+        self.lab.cut("node3")
+        self.lab.wait(lambda: '"node3" is unknown' in self.good("job", "list"), "the list says so")
+
+
 class Outcomes(JobTest):
     """Nodes die, and the work is done."""
 

@@ -78,12 +78,34 @@ running_tasks_add(const struct view *view, const struct mu_job *job, json_t *row
     }
 }
 
+/* Returns an unclean node on which a task of 'job' counts as running, or null. */
+static const struct mu_state_node *
+unclean_node_find(const struct mu_state *state, const struct mu_job *job)
+{
+    for (uint32_t i = 0; job->running > 0 && i < state->jobs.runs_count; i++) {
+        const struct mu_job_run *run = &state->jobs.runs[i];
+        const struct mu_state_node *node =
+            run->job == job->id ? mu_state_find_node(state, run->node_id) : NULL;
+
+        if (node && node->state == MU_NODE_STATE_UNCLEAN) {
+            return node;
+        }
+    }
+    return NULL;
+}
+
 static void
 wait_reason_add(const struct view *view, const struct mu_job *job, json_t *row)
 {
     const char *why =
         job->ended_ms ? NULL : mu_job_explain_wait(&view->context, job, view->scratch);
+    const struct mu_state_node *unclean = unclean_node_find(view->state, job);
 
+    if (unclean) {
+        why = mu_text_make(view->scratch,
+                           "its state on node \"%s\" is unknown until the node is fenced or returns",
+                           unclean->name);
+    }
     if (job->running > 0 && view->why_unstored) {
         why = mu_text_make(view->scratch, "no result can be stored: %s", view->why_unstored);
     }
