@@ -54,6 +54,15 @@ class Objects(OnFile):
             "any (fence_dummy): the nodes that the device reports", "mapped (fence_dummy): n7",
             "off (fence_dummy, disabled): no node"])
 
+    def test_a_delay_for_an_unknown_node_is_reported(self):
+        self.good("configure", "node", "n7")
+        self.good("--force", "configure", "primitive", "power", "stonith:fence_dummy")
+        for value, is_reported in (("N7:10s", False), ("10s", False), ("n7:0;m7:10s", True)):
+            done = self.run_tool("resource", "param", "power", "set", "pcmk_delay_base", value)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            self.assertEqual("has no such node" in done.stderr, is_reported, done.stderr)
+        self.assertIn('"m7"', done.stderr)
+
     def test_a_program_changes_objects(self):
         self.good("configure", "filter", "sed s/192.0.2.1/192.0.2.7/", "one")
         self.assertIn("192.0.2.7", self.show("one"))

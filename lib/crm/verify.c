@@ -129,6 +129,25 @@ coverage_check(struct verify *verify, const struct mu_config *config)
     }
 }
 
+/* A mistyped name would leave the choice of the survivor to the automatic delay. */
+static void
+delays_check(struct verify *verify, const struct mu_config *config)
+{
+    for (uint32_t i = 0; i < config->devices_count; i++) {
+        const struct mu_params_context device = {
+            .config = config, .resource = config->devices[i], .now_ms = verify->options->now_ms};
+        const char *name = mu_device_find_unknown_delay_target(&verify->arena, &device);
+
+        if (name && is_name_wanted(verify, config->resources[device.resource].id)) {
+            mu_report_warning(verify->report, NULL, NULL,
+                              "fence device \"%.80s\": the delay for \"%.80s\" has no effect, "
+                              "because the cluster has no such node; correct the name in "
+                              "pcmk_delay_base",
+                              config->resources[device.resource].id, name);
+        }
+    }
+}
+
 static void
 findings_check(struct verify *verify, const struct mu_doc *cib,
                const struct mu_config *config)
@@ -297,6 +316,7 @@ meaning_check(struct verify *verify, const struct mu_doc *cib)
     verify->is_wrong |= !mu_stateless_check(config, verify->options->now_ms, verify->report);
     health_checks_check(verify, config);
     unfencing_check(verify, config);
+    delays_check(verify, config);
     self_fencing_check(verify, config);
     agent_settings_check(verify, config);
     if (verify->options->unit_stop) {

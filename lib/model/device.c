@@ -363,6 +363,26 @@ mu_device_delay_ms(struct mu_arena *arena,
                : 0;
 }
 
+const char *
+mu_device_find_unknown_delay_target(struct mu_arena *arena, const struct mu_params_context *device)
+{
+    const struct mu_config *config = device->config;
+    const char *text = mu_device_param(device, "pcmk_delay_base");
+    struct mu_pair pair;
+
+    if (!text || !strpbrk(text, ":=") ||
+        !MU_ANY(node, config->nodes, config->nodes_count, node->kind == MU_NODE_MEMBER)) {
+        return NULL;
+    }
+    while (pair_take(arena, &text, &pair)) {
+        if (!MU_ANY(node, config->nodes, config->nodes_count,
+                    mu_text_casecmp(node->name, pair.name) == 0)) {
+            return pair.name;
+        }
+    }
+    return NULL;
+}
+
 static bool
 location_is_of(const struct mu_config_location *location, uint32_t resource)
 {

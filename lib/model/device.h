@@ -47,6 +47,11 @@ int64_t mu_device_delay_ms(struct mu_arena *arena,
                            const struct mu_params_context *device,
                            const char *name, const char *target);
 
+/* Returns the first name in pcmk_delay_base that is not that of a node, or null. A configuration
+ * that lists no cluster nodes has no such name. */
+const char *mu_device_find_unknown_delay_target(struct mu_arena *arena,
+                                                const struct mu_params_context *device);
+
 /* Returns how many operations a device takes at once when its pcmk_action_limit
  * is 'text': one unless it says otherwise (null: it says nothing). */
 uint32_t mu_device_limit(const char *text);
