@@ -1291,9 +1291,10 @@ device_param_ms(const struct mu_state *state, uint32_t index, const char *name,
 
 static int64_t
 split_delay_ms(const struct mu_state *state, const struct mu_state_fence *fence,
-               struct mu_arena *arena)
+               int64_t base_ms, struct mu_arena *arena)
 {
-    struct mu_fence_race race = {.target = mu_state_find_node(state, fence->target_id)};
+    struct mu_fence_race race = {.target = mu_state_find_node(state, fence->target_id),
+                                 .base_ms = base_ms};
     struct steps steps;
 
     if (mu_state_count_voters(state) != 2 || state->members_count != 1 || !race.target ||
@@ -1341,8 +1342,9 @@ mu_fence_first_delay_ms(const struct mu_state *state,
 
         base_ms += (int64_t)(digest.low % (uint64_t)(max_ms - base_ms));
     }
-    if (base_ms + fence->delay_ms == 0) {
-        return split_delay_ms(state, fence, arena);
+    /* pcmk_delay_max limits the total. */
+    if (fence->delay_ms == 0 && (base_ms == 0 || max_ms == 0)) {
+        return base_ms + split_delay_ms(state, fence, base_ms, arena);
     }
     return base_ms + fence->delay_ms;
 }

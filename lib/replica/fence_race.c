@@ -121,17 +121,31 @@ head_start_ms(const struct mu_state *state, const struct mu_fence_race *race)
     return ms + MARGIN_MS > DELAY_MS_MIN ? ms + MARGIN_MS : DELAY_MS_MIN;
 }
 
+static int64_t
+own_delay_ms(const struct mu_fence_race *race, const char *name, struct mu_arena *arena)
+{
+    return race->device.resource == MU_CONFIG_NONE
+               ? 0
+               : mu_device_delay_ms(arena, &race->device, name, race->self->name);
+}
+
+/* Equal delays choose no survivor: both nodes would fence at the same moment. */
+static bool
+is_decided_by_user(const struct mu_state *state, const struct mu_fence_race *race,
+                   struct mu_arena *arena)
+{
+    return race->base_ms != own_delay_ms(race, "pcmk_delay_base", arena) ||
+           (race->base_ms > 0 && (mu_state_level(state) < MU_FEATURE_EQUAL_DELAYS ||
+                                  own_delay_ms(race, "pcmk_delay_max", arena) > 0));
+}
+
 int64_t
 mu_fence_race_delay_ms(const struct mu_state *state, const struct mu_fence_race *race,
                        struct mu_arena *arena)
 {
     const int64_t own = node_worth(state, race->self, race->target->since_ms);
     const int64_t other = node_worth(state, race->target, race->target->since_ms);
-    const bool is_favored =
-        race->device.resource != MU_CONFIG_NONE &&
-        mu_device_delay_ms(arena, &race->device, "pcmk_delay_base", race->self->name) > 0;
+    const bool is_first = own > other || (own == other && race->self->id < race->target->id);
 
-    return is_favored || own > other || (own == other && race->self->id < race->target->id)
-               ? 0
-               : head_start_ms(state, race);
+    return is_first || is_decided_by_user(state, race, arena) ? 0 : head_start_ms(state, race);
 }

@@ -4,8 +4,8 @@
 
 /* Decides which of two nodes fences first in a split, in which both have quorum.
  *
- * Invariant: both nodes remember the same state, so they agree on which of them waits. A delay that
- * the user has configured replaces this one on both sides, because the two could cancel out. */
+ * Invariant: both nodes remember the same state, so they agree on which of them waits. Configured
+ * delays that differ replace this one on both sides, because the two could cancel out. */
 
 #include "model/params.h"
 #include "replica/state.h"
@@ -15,13 +15,14 @@ struct mu_fence_race {
     const struct mu_state_node *target;
     struct mu_params_context device; /* The first that would fence 'self'; it can be none. */
     bool is_lease;                   /* That step is the expiry of a lease. */
+    int64_t base_ms;                 /* The configured delay before 'target' is fenced. */
 };
 
 /* Records that the device of 'fence' has succeeded after 'exec_ms'. */
 void mu_fence_race_measure(struct mu_state *state, const struct mu_state_fence *fence,
                            int64_t exec_ms);
 
-/* Returns how long 'self' waits before it fences 'target'. */
+/* Returns how long 'self' waits beyond 'base_ms' before it fences 'target'. */
 int64_t mu_fence_race_delay_ms(const struct mu_state *state, const struct mu_fence_race *race,
                                struct mu_arena *arena);
 

@@ -165,6 +165,7 @@ enum { HEAD_START_S = 15 }; /* The delay that a remedy suggests. */
 struct fence_delay {
     int64_t ms;
     bool is_random;
+    bool is_capped;     /* pcmk_delay_max leaves no room for a head start. */
     const char *device; /* The first device that can fence the node, or null. */
 };
 
@@ -190,6 +191,7 @@ delay_of(const struct mu_finding_view *view, struct mu_arena *arena, const char 
         base_ms = max_ms > 0 && max_ms < base_ms ? max_ms : base_ms;
         delay.ms = base_ms > delay.ms ? base_ms : delay.ms;
         delay.is_random = delay.is_random || max_ms > base_ms;
+        delay.is_capped = delay.is_capped || max_ms > 0;
         delay.device = delay.device ? delay.device : config->resources[i].id;
     }
     return delay;
@@ -231,7 +233,7 @@ judge_race(const struct mu_finding_view *view, struct mu_diagnostics *findings)
                      names[first], delays[first].device, names[first],
                      (long long)(delays[first].ms / 1000 + HEAD_START_S)),
         "fence race: in a network split, each node fences the other; %s",
-        delays[first].ms > 0
+        delays[0].is_capped || delays[1].is_capped
             ? "the fencing delay is the same for both nodes, so both might be "
               "powered off"
             : "one node has a head start, by default 5 s, but both are powered off if the fence "
