@@ -7,6 +7,7 @@ The simulator tests the loss of nodes and of connection hosts at any moment.
 
 import json
 import os
+import signal
 import sys
 
 sys.dont_write_bytecode = True
@@ -88,6 +89,30 @@ class RemoteJobs(LabTest):
             lambda: "#load-memory" in self.lab.nodes_told("node1")["remote1"]["attributes"],
             "the level is published")
         self.assertIn("remote1", self.good("balance", "needs"))
+
+
+class AbandonedRun(LabTest):
+    @classmethod
+    def make_lab(cls):
+        return Lab(2, remote=1)
+
+    def test_a_new_daemon_stops_a_task_that_the_cluster_does_not_know(self):
+        lab = self.lab
+        job = self.good("job", "submit", "--once", "--node", "remote1", "--", "sleep", "4713")
+        lab.wait(lambda: lab.processes("remote1", "^sleep 4713"), "the task runs")
+        lab.fence_mode("fail")
+        pids = lab.processes("remote1", "muster-remoted")
+        for pid in pids:
+            os.kill(pid, signal.SIGSTOP)
+        lab.wait(lambda: lab.nodes_told("node1")["remote1"]["state"] == "unclean", "it is lost")
+        self.good("node", "clearstate", "--yes", "remote1")
+        self.assertNotEqual(self.tool("job", "wait", job.strip()).returncode, 0)
+        self.assertTrue(lab.processes("remote1", "^sleep 4713"))
+        for pid in pids:
+            os.kill(pid, signal.SIGKILL)
+        self.good("resource", "cleanup", "remote1")
+        lab.wait(lambda: not lab.processes("remote1", "^sleep 4713"), "the task is stopped")
+        lab.wait_remotes()
 
 
 if __name__ == "__main__":

@@ -96,6 +96,7 @@ daemon_end(struct mu_sim *sim, uint32_t machine)
     mu_remote_free(self->daemon);
     self->daemon = NULL;
     self->ledger.runs.count = self->job_outbox.count = 0;
+    self->ledger.synced_below = 0;
     self->generation++;
     self->timer_at_us = -1;
     self->frozen_us = 0;

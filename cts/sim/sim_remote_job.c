@@ -87,11 +87,26 @@ order_start(struct mu_sim *sim, uint32_t machine, const struct mu_job_order *ord
 }
 
 static void
+abandoned_runs_stop(struct mu_sim *sim, uint32_t machine)
+{
+    for (uint32_t i = 0; i < sim->jobs.runs_count; i++) {
+        const struct mu_sim_job_run *run = &sim->jobs.runs[i];
+
+        if (run->node == machine && run->boot == mu_sim_job_boot(sim, machine) && !run->has_ended &&
+            mu_ledger_adopt_abandoned_run(&sim->remotes.machines[machine].ledger, run->number)) {
+            busy_queue(sim, machine);
+            mu_sim_job_stop(sim, machine, run->number, false);
+        }
+    }
+}
+
+static void
 runs_receive(struct mu_sim *sim, uint32_t machine, const struct mu_work *work,
              struct mu_arena *scratch)
 {
     struct mu_ledger *ledger = &sim->remotes.machines[machine].ledger;
     bool was_busy = mu_ledger_has_active_runs(ledger);
+    const bool was_synced = ledger->synced_below > 0;
     struct mu_ledger_actions actions;
 
     ledger->arena = &sim->world.arena;
@@ -109,6 +124,9 @@ runs_receive(struct mu_sim *sim, uint32_t machine, const struct mu_work *work,
         } else if (action->type == MU_LEDGER_RELEASE) {
             mu_sim_job_taken(sim, machine, action->number);
         }
+    }
+    if (!was_synced && ledger->synced_below > 0) {
+        abandoned_runs_stop(sim, machine);
     }
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "daemon/job/remote_worker.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +11,7 @@
 #include "base/text.h"
 #include "daemon/drill/runner.h"
 #include "daemon/job/job_chunk.h"
+#include "daemon/job/job_directory.h"
 #include "daemon/job/job_run.h"
 #include "daemon/load/sampler.h"
 #include "daemon/services/host_facts.h"
@@ -22,6 +24,9 @@
 
 static const size_t ARENA_SIZE_MAX = (size_t)1 << 30;
 
+/* Reading all records at once could take longer than the cluster waits for a heartbeat. */
+enum { SCAN_STEP_COUNT = 256 };
+
 struct mu_remote_worker {
     struct mu_remote_worker_config config;
     struct mu_arena inbox_arena;
@@ -29,6 +34,8 @@ struct mu_remote_worker {
     struct mu_loop_timer timer; /* Armed while the inbox is not empty. */
     struct mu_arena ledger_arena;
     struct mu_ledger ledger;
+    DIR *records; /* Open while the runs of a former daemon are searched. */
+    struct mu_loop_timer scan_timer;
     bool is_busy;     /* As last reported. */
     bool is_test_due; /* The watchdog test starts once its reply is sent. */
     struct mu_job_runner *runner;
@@ -73,13 +80,22 @@ on_run_finished(void *user, uint64_t number, const struct mu_job_result *result)
     busy_report(worker, false);
 }
 
+static const char *
+jobs_path(const struct mu_remote_worker *worker, const char *suffix,
+          char path[static MU_JOB_RUN_PATH_SIZE])
+{
+    (void)mu_text_format(path, MU_JOB_RUN_PATH_SIZE, "%s/jobs%s", worker->config.state_directory,
+                         suffix);
+    return path;
+}
+
 /* Returns null if the directory of the records cannot be made; then no run was ever started. */
 static struct mu_job_runner *
 runner_get(struct mu_remote_worker *worker)
 {
     char directory[MU_JOB_RUN_PATH_SIZE];
 
-    (void)mu_text_format(directory, sizeof(directory), "%s/jobs", worker->config.state_directory);
+    (void)jobs_path(worker, "", directory);
     if (!worker->runner &&
         mu_job_runner_new(&(struct mu_job_run_config){.loop = worker->config.loop,
                                                       .folder = directory,
@@ -112,12 +128,56 @@ action_perform(struct mu_remote_worker *worker, struct mu_ledger_action action,
     }
 }
 
+/* After a forced start, a former daemon can have left runs that the cluster does not know. */
+static void
+on_scan_timer(void *user)
+{
+    struct mu_remote_worker *worker = user;
+    char jobs[MU_JOB_RUN_PATH_SIZE];
+
+    (void)jobs_path(worker, "", jobs);
+    for (int i = 0; i < SCAN_STEP_COUNT; i++) {
+        const struct dirent *entry = readdir(worker->records);
+        struct mu_job_record_header header;
+        int64_t number;
+
+        if (!entry) {
+            (void)closedir(worker->records);
+            worker->records = NULL;
+            return;
+        }
+        if (mu_text_parse_int64(entry->d_name, &number) == 0 &&
+            mu_job_directory_read_run_state(jobs, (uint64_t)number, &header) > 0 &&
+            mu_ledger_adopt_abandoned_run(&worker->ledger, (uint64_t)number)) {
+            busy_report(worker, false);
+            action_perform(worker, (struct mu_ledger_action){MU_LEDGER_STOP, (uint64_t)number},
+                           NULL);
+        }
+    }
+    mu_loop_timer_arm(&worker->scan_timer, mu_instant_after(mu_clock_now(), 1));
+}
+
+static void
+scan_begin(struct mu_remote_worker *worker)
+{
+    char path[MU_JOB_RUN_PATH_SIZE];
+
+    worker->records = opendir(jobs_path(worker, "/" MU_JOB_RUN_RECORDS, path));
+    if (worker->records) {
+        mu_loop_timer_arm(&worker->scan_timer, mu_clock_now());
+    }
+}
+
 /* The watchdog must run before a task does. */
 static void
 runs_receive(struct mu_remote_worker *worker, const struct mu_work *work, struct mu_arena *arena)
 {
+    const bool was_synced = worker->ledger.synced_below > 0;
     const struct mu_ledger_actions actions = mu_ledger_receive(&worker->ledger, work, arena);
 
+    if (!was_synced && worker->ledger.synced_below > 0 && !worker->records) {
+        scan_begin(worker);
+    }
     busy_report(worker, work->type == MU_WORK_SYNC);
     for (size_t i = 0; i < actions.list.count; i++) {
         action_perform(worker, actions.list.items[i], &work->order);
@@ -341,6 +401,7 @@ mu_remote_worker_new(const struct mu_remote_worker_config *config)
     mu_arena_init(&worker->measure_arena, ARENA_SIZE_MAX);
     worker->ledger.arena = &worker->ledger_arena;
     mu_loop_timer_init(&worker->timer, config->loop, on_inbox_timer, worker);
+    mu_loop_timer_init(&worker->scan_timer, config->loop, on_scan_timer, worker);
     return worker;
 }
 
@@ -349,6 +410,10 @@ mu_remote_worker_free(struct mu_remote_worker *worker)
 {
     if (worker) {
         mu_loop_timer_disarm(&worker->timer);
+        mu_loop_timer_disarm(&worker->scan_timer);
+        if (worker->records) {
+            (void)closedir(worker->records);
+        }
         mu_load_sampler_free(worker->sampler);
         mu_log_exports_free(worker->logs);
         mu_drill_runner_free(worker->drills);

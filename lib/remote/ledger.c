@@ -38,6 +38,7 @@ run_list_reconcile(struct mu_ledger *ledger, const struct mu_work *sync, struct 
 {
     struct mu_ledger_actions actions = {0};
 
+    ledger->synced_below = sync->number;
     for (size_t i = ledger->runs.count; i-- > 0;) {
         struct mu_ledger_run *run = &ledger->runs.items[i];
 
@@ -82,6 +83,15 @@ mu_ledger_receive(struct mu_ledger *ledger, const struct mu_work *work, struct m
             (struct mu_ledger_action){.type = MU_LEDGER_RELEASE, .number = number};
     }
     return actions;
+}
+
+bool
+mu_ledger_adopt_abandoned_run(struct mu_ledger *ledger, uint64_t number)
+{
+    const size_t known_count = ledger->runs.count;
+
+    (void)run_find_or_add(ledger, number);
+    return ledger->runs.count > known_count && number < ledger->synced_below;
 }
 
 struct mu_work

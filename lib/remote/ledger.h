@@ -21,6 +21,7 @@ struct mu_ledger_run {
 struct mu_ledger {
     struct mu_arena *arena;
     MU_VEC(struct mu_ledger_run) runs;
+    uint64_t synced_below; /* The number of the latest SYNC; 0 before the first. */
 };
 
 /* A call of the job runner. */
@@ -36,6 +37,10 @@ struct mu_ledger_actions {
 /* Takes a message of the executor; BEGIN refers to its order. The result is on 'scratch'. */
 struct mu_ledger_actions mu_ledger_receive(struct mu_ledger *ledger, const struct mu_work *work,
                                            struct mu_arena *scratch);
+
+/* Call it after a SYNC for each active run of a former daemon. Returns whether the cluster has given
+ * the run up, or never knew it, so that the caller must stop it. */
+bool mu_ledger_adopt_abandoned_run(struct mu_ledger *ledger, uint64_t number);
 
 /* Takes the end of a run from the runner, and returns the message for the executor. */
 struct mu_work mu_ledger_record_run_result(struct mu_ledger *ledger, uint64_t number,
