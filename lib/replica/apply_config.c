@@ -19,6 +19,7 @@
 #include "replica/difference.h"
 #include "replica/failure_record.h"
 #include "replica/fence.h"
+#include "replica/fence_methods.h"
 #include "replica/inactive_set.h"
 #include "replica/omission.h"
 #include "replica/removed.h"
@@ -509,6 +510,17 @@ config_enforce(struct mu_apply *apply, const struct mu_state_proposal *proposal)
     return 0;
 }
 
+/* A repaired device is tried at once. After other changes, the pause spares a device that fails. */
+static struct mu_digest
+failed_methods_digest(const struct mu_state *state)
+{
+    return state->config && mu_state_level(state) >= MU_FEATURE_REPAIRED_DEVICE &&
+                   MU_ANY(fence, state->fences, state->fences_count,
+                          fence->state == MU_FENCE_PAUSING)
+               ? mu_fence_methods_digest(state)
+               : (struct mu_digest){0};
+}
+
 static void
 proposal_commit(struct mu_apply *apply)
 {
@@ -517,6 +529,7 @@ proposal_commit(struct mu_apply *apply)
     struct mu_removed former;
     struct mu_removed instances;
     struct mu_waivers waivers;
+    struct mu_digest methods;
     const char **bans;
     struct mu_outcome *outcome;
     int r;
@@ -531,6 +544,7 @@ proposal_commit(struct mu_apply *apply)
     instances = mu_removed_list_instances(apply->scratch, state, state->config, former);
     bans = mu_apply_remote_list_bans(apply);
     waivers = mu_waiver_list(apply);
+    methods = failed_methods_digest(state);
     r = config_enforce(apply, &proposal);
     /* It was accepted when it was proposed, by the same reader. */
     if (r < 0) {
@@ -547,7 +561,8 @@ proposal_commit(struct mu_apply *apply)
         state->superseded_index = state->config_index;
     }
     state->config_index += mu_revision_steps(&proposal);
-    if (mu_apply_is_fencing_only(state)) {
+    if (mu_apply_is_fencing_only(state) ||
+        !mu_digest_is_equal(methods, failed_methods_digest(state))) {
         mu_fence_retry(state);
     }
     mu_inactive_set_expand_changed(state);

@@ -136,6 +136,8 @@ enum {
     MU_FEATURE_RETURN_IN_DELAY = 10,
     /* One of two nodes gets a head start if their configured delays are equal. */
     MU_FEATURE_EQUAL_DELAYS = 10,
+    /* A failed fencing is retried as soon as a fence device has been changed. */
+    MU_FEATURE_REPAIRED_DEVICE = 10,
     /* A confirmation that lets a half store changes starts a generation; see doubt.h. */
     MU_FEATURE_CONFIRMED_HALF = 10,
     /* A remote node that reports a newer connection is taken over, and does not count as down. */
