@@ -40,6 +40,7 @@
  *   force NODE             a client of the node asks for a forced start
  *   clearstate NODE TARGET it confirms that a node is off
  *   submit NODE            a client of the node submits a held job
+ *   queue                  shows why no task can start, if none can
  *   drill NODE ORIGIN      it starts a live drill that puts a node in standby
  *   abort NODE             it aborts that drill
  *   fork                   the next forced start may lose revisions
@@ -95,6 +96,7 @@
 #include "model/failure_mark.h"
 #include "model/lease.h"
 #include "node/core.h"
+#include "replica/job_context.h"
 #include "replica/removed.h"
 #include "replica/safety.h"
 #include "replica/state.h"
@@ -435,6 +437,17 @@ show_leases(const struct script *script)
 }
 
 static void
+show_queue(const struct script *script)
+{
+    const struct mu_state *state = state_of_any(script->sim);
+    const char *why =
+        state ? mu_job_context_make(state, NULL, state->wall_ms, &script->sim->world.arena).obstacle
+              : NULL;
+
+    fprintf(script->out, "  %s\n", why ? why : "tasks can start");
+}
+
+static void
 show_warnings(const struct script *script)
 {
     const struct mu_state *state = state_of_any(script->sim);
@@ -556,7 +569,7 @@ make_nodes(struct script *script, char **words, unsigned count)
     if (count > 2 && strcmp(words[2], "lms") == 0) {
         sim->options.ring.votes.kind = MU_SIM_QUORUM_LMS;
     }
-    sim->options.is_cloned = count > 2 && strcmp(words[2], "cloned") == 0;
+    sim->options.is_cloned = count > 2 && strcmp(words[count - 1], "cloned") == 0;
     if (count > 2 && strcmp(words[2], "watchdog") == 0) {
         sim->options.watchdog_ms = 10000;
     }
@@ -950,6 +963,8 @@ play_line(struct script *script, char *line)
         show_leases(script);
     } else if (is_command(words, count, "warnings", 1)) {
         show_warnings(script);
+    } else if (is_command(words, count, "queue", 1)) {
+        show_queue(script);
     } else if (is_command(words, count, "fork", 1)) {
         mu_sim_survivor_fork(script->sim);
     } else if (is_command(words, count, "unwitness", 2)) {

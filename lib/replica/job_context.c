@@ -621,7 +621,7 @@ may_have_unknown_runs(const struct mu_state *state)
     const int64_t forced_ms = (int64_t)mu_state_epoch_generation(state->epoch) * 1000;
 
     return mu_job_context_next_run(state) > state->jobs.next_run &&
-           (state->is_forced ||
+           (state->is_forced || state->members_count < mu_state_majority(state) ||
             MU_ANY(job, state->jobs.jobs, state->jobs.jobs_count,
                    job->ended_ms == 0 && !job->is_held && job->submitted_ms < forced_ms));
 }
