@@ -132,7 +132,7 @@ enum {
     MU_FEATURE_LOST_AGENT = 10,
     /* EXTEND also postpones the deadline of a fencing attempt. */
     MU_FEATURE_DEFERRED_FENCING = 10,
-    /* A lost node that returns during the fence delay is admitted instead of fenced. */
+    /* A lost voter that returns during the fence delay is admitted instead of fenced. */
     MU_FEATURE_RETURN_IN_DELAY = 10,
     /* One of two nodes gets a head start if their configured delays are equal. */
     MU_FEATURE_EQUAL_DELAYS = 10,

@@ -1106,7 +1106,8 @@ mu_fence_end_by_boot(struct mu_apply *apply, struct mu_state_node *target)
 
 /* A node that returns during the delay has only been out of reach. Fencing it would be needless, and
  * after a split of two nodes it could be the one that the delay should protect. The agent can still
- * begin while the target is admitted, so mu_fence_end() allows for a late command. */
+ * begin while the target is admitted, so mu_fence_end() allows for a late command. A remote node
+ * cannot wait for that as a pending member, and would be fenced and reprieved in turn. */
 static bool
 is_loss_in_delay(const struct mu_state *state, const struct mu_state_fence *fence,
                  const struct mu_fence_attempt *attempt)
@@ -1114,7 +1115,7 @@ is_loss_in_delay(const struct mu_state *state, const struct mu_state_fence *fenc
     const struct mu_state_node *target = mu_state_find_node(state, fence->target_id);
 
     return mu_state_level(state) >= MU_FEATURE_RETURN_IN_DELAY && attempt->delay_ms > 0 &&
-           !fence->client && !*fence->cause_resource &&
+           !target->is_remote && !fence->client && !*fence->cause_resource &&
            !mu_state_get_attribute(target, "terminate") &&
            state->time_ms + CLOCK_LAG_MS < agent_begin_ms(fence, attempt);
 }
