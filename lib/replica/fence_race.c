@@ -136,7 +136,8 @@ is_decided_by_user(const struct mu_state *state, const struct mu_fence_race *rac
 {
     return race->base_ms != own_delay_ms(race, "pcmk_delay_base", arena) ||
            (race->base_ms > 0 && (mu_state_level(state) < MU_FEATURE_EQUAL_DELAYS ||
-                                  own_delay_ms(race, "pcmk_delay_max", arena) > 0));
+                                  own_delay_ms(race, "pcmk_delay_max", arena) > 0 ||
+                                  has_user_delay(race->device)));
 }
 
 int64_t
