@@ -100,6 +100,7 @@ class Unfenced(LabTest):
                       "db waits for the fencing")
         self.assertIn("muster node clearstate remote1", self.tool("status").stdout)
         self.assertEqual(self.resource("db")["nodes"], [])
+        self.assertNotRegex(self.tool("status").stdout, r"db .* starting")
         self.good("--force", "node", "clearstate", "remote1")
         self.lab.wait(lambda: self.resource("db")["nodes"] == ["node1"], "db runs")
 

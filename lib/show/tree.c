@@ -45,7 +45,7 @@ primitive_action_chain(const struct build *build, const struct steps *steps, uin
 
 /* Chains the steps of the plan by primitive, in their order. What waits for a
  * fencing may wait long, which is no passing state: then there are none. The
- * fencing of a remote node holds up only what was on that node. */
+ * fencing of a remote node holds up only what might be on that node. */
 static struct steps
 action_chains_make(const struct build *build)
 {
@@ -86,7 +86,8 @@ next_planned_action_name(const struct build *build, const struct steps *steps,
                0) {
         i = steps->next[i];
     }
-    if (i == MU_PLAN_NONE) {
+    if (i == MU_PLAN_NONE || MU_ANY(id, actions[i].after, actions[i].after_count,
+                                    actions[*id].kind == MU_ACTION_FENCE)) {
         return NULL;
     }
     /* The history of a configured resource is deleted only so that it is probed again. */
