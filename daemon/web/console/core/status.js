@@ -55,6 +55,7 @@ export function stateOf(one, tally) {
   if (one.failed) return ["bad", "✗", "failed"];
   if (tally.isBlocked) return ["bad", "✗", "writes blocked"];
   if (tally.promoted) return ["good", "◉", "promoted"];
+  if (!tally.active && tally.nodes.size) return ["warn", "◌", "not serving"];
   if (!tally.active) return ["warn", "○", "stopped"];
   return [tally.healthy < tally.count ? "warn" : "good", "●",
           tally.active < tally.count ? "partly started" : "started"];
