@@ -453,15 +453,17 @@ node_note(const struct page *page, const json_t *node)
             strcmp(state, "done") == 0 && (mu_field_is_true(node, "online") ||
                                            mu_field_time_or(node, "since", 0) >
                                                mu_field_time_or(one, "ended", 0) + SAME_MOMENT_MS);
-        if (is_back && (mu_field_is_true(node, "unclean") ||
-                        mu_field_text_equals(node, "state", "offline") ||
-                        page->now_ms - mu_field_time_or(one, "ended", 0) > FENCING_NEWS_MS)) {
+        if ((is_back || strcmp(state, "cancelled") == 0) &&
+            (mu_field_is_true(node, "unclean") ||
+             mu_field_text_equals(node, "state", "offline") ||
+             page->now_ms - mu_field_time_or(one, "ended", 0) > FENCING_NEWS_MS)) {
             break; /* History. */
         }
         mu_text_buffer_add(&note, "%s%s", note.length ? ", " : "",
                            is_back                         ? "was fenced"
                            : strcmp(state, "done") == 0    ? "fenced"
                            : strcmp(state, "running") == 0 ? "being fenced"
+                           : strcmp(state, "cancelled") == 0 ? "fencing cancelled"
                                                            : "fencing failed");
         mu_text_buffer_add(&note, "%s%s", when ? " " : "", when ? when : "");
         mu_text_buffer_add(&note, "%s%s", when && !page->view->is_utc ? " ago" : "",
