@@ -202,7 +202,7 @@ class CrashLoop(LabTest):
                       "cannot tolerate a node failure: app is already down", "no tolerance is shown")
         self.lab.run("node1", "rm", "/run/sick")
         self.await_health("degraded", 1)
-        self.assertIn("it counts as recovered", self.problem()["next"])
+        self.assertIn("this problem is closed", self.problem()["next"])
         self.lab.wait(self.phases, "the incident begins")
         self.assertNotIn("end", self.phases())
         self.meta("hold-time", "1s")

@@ -158,7 +158,7 @@ class Override(LabTest):
         shown = self.status()["overrides"][0]
         self.assertEqual((shown["kind"], shown["resource"], shown["node"],
                           shown["once"]), ("move", "a", other, True))
-        self.assertIn("ends when done", self.tool("status").stdout)
+        self.assertIn("ends once it has taken effect", self.tool("status").stdout)
         tool.send_signal(signal.SIGKILL)
         tool.wait()
         self.open("a", "start")

@@ -356,9 +356,9 @@ recovery_describe(const struct report *report, const struct mu_tree_item *instan
                   "migration-threshold=3 failure-backoff=10s";
     }
     mu_time_format(mark->until_ms, end);
-    return mu_text_make(report->arena, "%s; %s at %.19sZ%s", place,
+    return mu_text_make(report->arena, "it is now %s; %s at %.19sZ%s", place,
                         mark->phase == MU_SERIES_HOLDING
-                            ? "unless it fails again, it counts as recovered"
+                            ? "unless it fails again, this problem is closed"
                             : "without another failure, the loop ends",
                         end, remedy);
 }

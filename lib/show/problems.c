@@ -250,6 +250,23 @@ add_pause(struct report *report)
     }
 }
 
+static const char *
+quorum_policy_describe(const struct mu_state *state)
+{
+    static const char *const texts[] = {
+        [MU_QUORUM_STOP] = "resources that require quorum are stopped (no-quorum-policy=stop)",
+        [MU_QUORUM_FREEZE] = "only the resources that already run in this partition can run "
+                             "(no-quorum-policy=freeze)",
+        [MU_QUORUM_IGNORE] = "resources run as usual (no-quorum-policy=ignore)",
+        [MU_QUORUM_DEMOTE] = "promoted resources are demoted, and others that require quorum are "
+                             "stopped (no-quorum-policy=demote)",
+        [MU_QUORUM_FENCE] = "a partition that loses quorum fences itself (no-quorum-policy=fence)",
+    };
+
+    return state && state->config ? texts[state->config->options.quorum_policy]
+                                  : "no resources are started";
+}
+
 static void
 add_cluster(struct report *report)
 {
@@ -291,9 +308,10 @@ add_cluster(struct report *report)
                                  "this partition has no quorum: it "
                                  "contains %" PRIu32 " of %" PRIu32 " nodes",
                                  count, all),
-                .detail = "bring more nodes online; until then, no-quorum-policy "
-                          "determines which resources run; if the missing nodes "
-                          "are powered off, run: muster cluster force-start"});
+                .detail = mu_text_make(report->arena,
+                                       "bring more nodes online; until then, %s; if the missing "
+                                       "nodes are powered off, run: muster cluster force-start",
+                                       quorum_policy_describe(sight->state))});
     }
     if (sight->is_lease_expired) {
         add(report,
@@ -324,6 +342,19 @@ fencing_delay_describe(const struct report *report, const struct mu_state_fence 
     mu_time_span(attempt.delay_ms, span);
     mu_time_format(fence->asked_wall_ms + attempt.delay_ms, end);
     return mu_text_make(report->arena, "its delay of %s, until %.19sZ", span, end);
+}
+
+static const char *
+rejoin_wait_describe(const struct report *report, const struct mu_state_node *node)
+{
+    const struct mu_state *state = report->sight->state;
+    char end[MU_TIME_SIZE];
+
+    mu_time_format(state->wall_ms + mu_grace_rejoin_ms(state, node), end);
+    return mu_text_make(report->arena,
+                        "quorum has just returned, so the node has until %.19sZ to rejoin; "
+                        "otherwise it will be fenced",
+                        end);
 }
 
 static const char *
@@ -387,7 +418,7 @@ add_unclean(struct report *report, const struct mu_state_node *node)
                       : fence
                           ? fencing_progress(report, node, fence)
                       : mu_grace_rejoin_ms(state, node) > 0
-                          ? "quorum has just returned; the node is fenced unless it rejoins shortly"
+                          ? rejoin_wait_describe(report, node)
                       : is_stopped_by_quorum(report)
                           ? "fencing and recovery wait until this partition has quorum"
                           : "its resources are recovered when it is fenced, or "
@@ -645,7 +676,9 @@ fencing_attempt_describe(const struct report *report, const struct mu_state_fenc
         return mu_text_make(report->arena, "attempt %" PRIu32 " is in progress", fence->attempt);
     }
     if (is_entry || fence->due_ms == INT64_MAX || fence->due_ms - state->time_ms <= MINUTE_MS) {
-        return mu_text_make(report->arena, "attempt %" PRIu32 " follows automatically", fence->attempt + 1);
+        return mu_text_make(report->arena, "attempt %" PRIu32 " follows automatically%s",
+                            fence->attempt + 1,
+                            fence->due_ms - state->time_ms <= MINUTE_MS ? " within a minute" : "");
     }
     return mu_text_make(report->arena,
                         "attempt %" PRIu32 " follows within %" PRId64
@@ -677,8 +710,8 @@ fencing_next(const struct report *report, const struct mu_state_fence *fence, bo
                             mu_show_node(report->sight->state, fence->target_id));
     }
     return mu_text_make(report->arena,
-                        "%s (see muster-recovery(7)); to correct the device, run: muster resource "
-                        "param %s set NAME VALUE",
+                        "%s (see muster-recovery(7)); to correct the device and retry at once, run: "
+                        "muster resource param %s set NAME VALUE",
                         attempt, fence->device);
 }
 

@@ -125,7 +125,7 @@ mu_override_text_end(const json_t *override, int64_t now_ms,
 
     if (!until || mu_time_parse(until, &until_ms) < 0) {
         return ends      ? mu_text_make(arena, "ends %s", ends)
-               : is_once ? "ends when done"
+               : is_once ? "ends once it has taken effect"
                          : "does not expire";
     }
     if (until_ms <= now_ms) {
@@ -133,7 +133,7 @@ mu_override_text_end(const json_t *override, int64_t now_ms,
     }
     mu_time_span(until_ms - now_ms, span);
     if (is_once) {
-        return mu_text_make(arena, "ends when done, in %s at the latest",
+        return mu_text_make(arena, "ends once it has taken effect, in %s at the latest",
                             span);
     }
     mu_time_format(until_ms, time);
