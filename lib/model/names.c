@@ -150,7 +150,7 @@ mu_names_rc(int32_t rc)
         "wrong arguments",
         "not supported",
         "no permission",
-        "not installed",
+        "missing or unusable program or configuration", /* Agents return 5 for both. */
         "not configured",
         "not running",
         "promoted",
@@ -346,7 +346,7 @@ mu_names_failure(struct mu_arena *arena, const struct mu_status_op *op)
         [2] = "failed (invalid parameter)",
         [3] = "failed (unimplemented feature)",
         [4] = "failed (insufficient privileges)",
-        [5] = "failed (not installed)",
+        [5] = "failed (missing or unusable program or configuration)",
         [6] = "failed (not configured)",
         [7] = "found it not running",
     };
