@@ -335,6 +335,11 @@ mu_failure_log_write(const json_t *log, struct mu_text_buffer *text)
         mu_text_buffer_add(text, "    the journal has no messages from %s for this failure\n",
                            mu_field_text(log, "source"));
     }
+    if (!mu_field_text(log, "reason") && !mu_field_text(log, "check") &&
+        json_array_size(json_object_get(log, "lines")) == 0) {
+        mu_text_buffer_add(text, "    most OCF agents also log to %s on %s\n",
+                           "/var/log/pacemaker/pacemaker.log", mu_field_text(log, "node"));
+    }
     mu_field_foreach(line, log, "lines")
     {
         mu_text_buffer_add(text, "    %.8s %s: %s\n",
