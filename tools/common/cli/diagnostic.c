@@ -102,6 +102,37 @@ secrets_mask(struct mu_arena *arena, struct mu_diagnostic one)
     return one;
 }
 
+/* A process makes one change at a time. The texts are in the arena of the tool. */
+static struct held_notes {
+    bool is_holding;
+    MU_VEC(const char *) texts;
+} held;
+
+void
+mu_diagnostic_hold_notes(void)
+{
+    held = (struct held_notes){.is_holding = true};
+}
+
+void
+mu_diagnostic_note(struct mu_tool *tool, const char *text)
+{
+    if (!held.is_holding) {
+        mu_tool_say(tool, "%s", text);
+    } else if (!tool->is_quiet && !tool->is_json) {
+        *mu_vec_add(&tool->arena, &held.texts) = text;
+    }
+}
+
+void
+mu_diagnostic_release_notes(const struct mu_tool *tool, bool is_accepted)
+{
+    for (size_t i = 0; is_accepted && i < held.texts.count; i++) {
+        mu_tool_say(tool, "%s", held.texts.items[i]);
+    }
+    held = (struct held_notes){0};
+}
+
 void
 mu_diagnostic_report(struct mu_tool *tool, const char *thing, const char *text,
                      const struct mu_report *report, bool is_failed)
@@ -126,7 +157,7 @@ mu_diagnostic_report(struct mu_tool *tool, const char *thing, const char *text,
         }
         switch (one->severity) {
         case MU_SEVERITY_NOTICE:
-            mu_tool_say(tool, "%s%s", place, one->message);
+            mu_diagnostic_note(tool, mu_text_make(&tool->arena, "%s%s", place, one->message));
             break;
         case MU_SEVERITY_WARNING:
             mu_tool_warn(tool, "%s%s%s%s%s", place, one->message,

@@ -19,6 +19,15 @@ const char *mu_diagnostic_name_input(const char *path);
 void mu_diagnostic_report(struct mu_tool *tool, const char *thing, const char *text,
                           const struct mu_report *report, bool is_failed);
 
+/* Holds back the notes that follow, because they describe a change that can still be refused. */
+void mu_diagnostic_hold_notes(void);
+
+/* Prints or holds back a note about a change. 'text' must be in the arena of 'tool'. */
+void mu_diagnostic_note(struct mu_tool *tool, const char *text);
+
+/* Prints the notes that were held back if 'is_accepted', and otherwise discards them. */
+void mu_diagnostic_release_notes(const struct mu_tool *tool, bool is_accepted);
+
 /* Appends "SUBJECT: MESSAGE" and a line with the remedy. 'subject' may be null. The message is
  * indented and wrapped at 'width', unless that is 0; the remedy never, so that it can be pasted. */
 void mu_diagnostic_write(const struct mu_diagnostic *one, const char *subject, unsigned width,

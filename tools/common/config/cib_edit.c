@@ -287,10 +287,12 @@ run(struct mu_tool *tool, bool with_status, mu_cib_edit_change *change,
         if (code) {
             return code;
         }
+        mu_diagnostic_hold_notes();
         code = change(&edit, context);
         if (!code) {
             code = mu_cib_edit_commit(&edit);
         }
+        mu_diagnostic_release_notes(tool, code == MU_TOOL_OK);
         was_refused = edit.was_refused;
         mu_cib_edit_close(&edit);
         if (!was_refused) {
@@ -666,6 +668,7 @@ commit_cluster(struct mu_cib_edit *edit)
         const char *revision = mu_field_text(answer.result, "revision");
 
         edit->revision = mu_arena_strdup(&tool->arena, revision);
+        mu_diagnostic_release_notes(tool, true);
         if (!edit->is_silent &&
             !mu_tool_answer(tool, json_incref(answer.result)) && revision) {
             mu_tool_say(tool, "revision %s", revision);
@@ -723,6 +726,7 @@ mu_cib_edit_commit(struct mu_cib_edit *edit)
     }
     mu_cib_facts_remove(edit);
     if (!mu_cib_edit_has_changed(edit)) {
+        mu_diagnostic_release_notes(tool, true);
         mu_cib_edit_report_unchanged(edit);
         mu_tool_say(tool, "nothing to change");
         return MU_TOOL_OK;
@@ -733,6 +737,7 @@ mu_cib_edit_commit(struct mu_cib_edit *edit)
     }
     /* Later statements build on this one, so only their commit is previewed. */
     if (tool->is_dry_run && !(tool->draft && tool->is_dry_script)) {
+        mu_diagnostic_release_notes(tool, true);
         return preview(edit);
     }
     if (tool->draft) {
