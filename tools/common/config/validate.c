@@ -110,10 +110,12 @@ mu_validate_warn(struct mu_tool *tool, const char *source_name, const struct mu_
     warn_omitted_count(tool, count);
 }
 
-static void
+/* Returns whether one of the warnings is an error of the configuration. */
+static bool
 new_diagnostics_warn(struct mu_tool *tool, struct mu_validate_options options,
                      const struct mu_doc *before, const struct mu_doc *after)
 {
+    bool has_error = false;
     struct mu_agent_rules rules = {.arena = &tool->arena};
     struct mu_report old = {0};
     struct mu_report new;
@@ -132,9 +134,11 @@ new_diagnostics_warn(struct mu_tool *tool, struct mu_validate_options options,
         if (mu_index_add(&known, new.items[i].message, 0) && ++count <= WARNINGS_COUNT_MAX) {
             mu_diagnostic_add(tool, &new.items[i]);
             mu_tool_warn(tool, "%s", new.items[i].message);
+            has_error |= new.items[i].severity == MU_SEVERITY_ERROR;
         }
     }
     warn_omitted_count(tool, count);
+    return has_error;
 }
 
 void
@@ -166,21 +170,21 @@ mu_validate_role_check_mode(const struct mu_tool *tool)
     return tool->draft ? MU_VERIFY_ROLES_LATER : MU_VERIFY_ROLES_TOO;
 }
 
-void
+bool
 mu_validate_warn_new(struct mu_tool *tool, const char *name, const struct mu_doc *before,
                      const struct mu_doc *after)
 {
-    new_diagnostics_warn(tool,
-                         (struct mu_validate_options){.name = name,
-                                                      .may_lack_agents = true,
-                                                      .roles = mu_validate_role_check_mode(tool)},
-                         before, after);
+    return new_diagnostics_warn(
+        tool,
+        (struct mu_validate_options){
+            .name = name, .may_lack_agents = true, .roles = mu_validate_role_check_mode(tool)},
+        before, after);
 }
 
 void
 mu_validate_warn_roles(struct mu_tool *tool, const struct mu_doc *before,
                        const struct mu_doc *after)
 {
-    new_diagnostics_warn(tool, (struct mu_validate_options){.roles = MU_VERIFY_ROLES_ONLY}, before,
-                         after);
+    (void)new_diagnostics_warn(tool, (struct mu_validate_options){.roles = MU_VERIFY_ROLES_ONLY},
+                               before, after);
 }

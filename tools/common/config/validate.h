@@ -38,8 +38,8 @@ void mu_validate_warn(struct mu_tool *tool, const char *source_name, const struc
                       const struct mu_config *config);
 
 /* Prints the findings for the object 'name' (null: all) that 'after' has and 'before', which may be
- * null, has not. */
-void mu_validate_warn_new(struct mu_tool *tool, const char *name, const struct mu_doc *before,
+ * null, has not. Returns whether one of them is an error. */
+bool mu_validate_warn_new(struct mu_tool *tool, const char *name, const struct mu_doc *before,
                           const struct mu_doc *after);
 
 /* Adds to the JSON result why 'doc' was refused: the errors with their objects, or else 'err'. */

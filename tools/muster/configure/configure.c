@@ -537,9 +537,16 @@ void
 mu_muster_configure_warn_of(const struct mu_cib_edit *edit, const char *name)
 {
     MU_XML_AUTO struct mu_doc *before = mu_xml_parse(mu_cib_edit_before(edit));
+    struct mu_tool *tool = edit->tool;
 
-    mu_validate_warn_new(edit->tool, name, before, edit->doc);
-    mu_accounts_warn_new(edit->tool, mu_cib_edit_before(edit), edit->doc);
+    if (mu_validate_warn_new(tool, name, before, edit->doc) && name && !tool->is_dry_run &&
+        !tool->draft) {
+        mu_diagnostic_note(tool, mu_text_make(&tool->arena,
+                                              "the change of \"%s\" is stored despite the warning; "
+                                              "to correct it, run \"muster configure edit %s\"",
+                                              name, name));
+    }
+    mu_accounts_warn_new(tool, mu_cib_edit_before(edit), edit->doc);
 }
 
 void
