@@ -336,6 +336,24 @@ START_TEST(a_checked_kernel_server_with_a_helper_causes_no_warning)
 }
 END_TEST
 
+START_TEST(an_untested_resource_has_its_cause)
+{
+    const struct mu_drill_scope *scope;
+    struct mu_snapshot before;
+    uint32_t app;
+
+    world_configure(&world, APP);
+    before = world.snapshot;
+    scope = mu_drill_scope_make(&world.arena, &before);
+    app = mu_config_find_resource(world.snapshot.config, "app");
+    ck_assert_ptr_null(mu_drill_describe_change(scope, app, &world.snapshot, &world.arena));
+    world_configure(&world, "rsc_defaults target-role=Stopped");
+    ck_assert_ptr_nonnull(
+        strstr(mu_drill_describe_change(scope, app, &world.snapshot, &world.arena),
+               "the resource is not running"));
+}
+END_TEST
+
 int
 main(void)
 {
@@ -352,6 +370,7 @@ main(void)
     tcase_add_test(tcase, the_later_drill_wins_despite_its_clock);
     tcase_add_test(tcase, the_verdict_names_the_failure_that_causes_the_loss);
     tcase_add_test(tcase, what_was_not_tested_is_not_cleared);
+    tcase_add_test(tcase, an_untested_resource_has_its_cause);
     tcase_add_loop_test(tcase, no_node_is_tried_after_a_fatal_failure, 0, 2);
     tcase_add_test(tcase, a_comparison_publishes_only_changes);
     tcase_add_test(tcase, a_comparison_is_frequent_only_after_a_change);

@@ -29,9 +29,9 @@ struct round {
     struct mu_drill_collector *collector;
     const char *resource;
     const char *id;
-    json_t *wanted;   /* The subjects of the active node, or null. */
-    json_t *provided; /* The paths that move with the resource. */
-    bool has_moved;   /* The resource is not where it was at the start of the drill. */
+    json_t *wanted;     /* The subjects of the active node, or null. */
+    json_t *provided;   /* The paths that move with the resource. */
+    const char *change; /* How the resource has changed since the drill began, or null. */
 };
 
 /* Starts the test, or polls it. */
@@ -95,8 +95,8 @@ resource_move_detect(struct round *round, uint32_t resource, struct mu_arena *ar
     const struct mu_snapshot *now;
     const int code = round->collector->io.fetch(round->collector->io.user, &now);
 
-    round->has_moved =
-        code || !mu_drill_is_placement_current(round->collector->scope, resource, now, arena);
+    round->change = code ? "cannot read the state of the cluster; repeat the drill"
+                         : mu_drill_describe_change(round->collector->scope, resource, now, arena);
     return code;
 }
 
@@ -130,10 +130,8 @@ test_result_build(const struct round *round, const struct probe *probe, const st
                              "node", probe->site.node, "compared_with", active->site.node, "result",
                              "not tested", "text", "checks");
 
-    if (round->has_moved) {
-        mu_drill_set_text(
-            test, "text",
-            "the resource has changed its state; run \"muster wait\" and repeat the drill");
+    if (round->change) {
+        mu_drill_set_text(test, "text", round->change);
     } else if (active->reply && !reference) {
         mu_drill_set_text(test, "text",
                           mu_text_make(arena, "cannot examine the active node \"%s\": %s",
@@ -182,7 +180,7 @@ resource_test_on_nodes(struct mu_drill_collector *collector, uint32_t resource,
     if (!code && probes.count > 0) {
         code = resource_move_detect(&round, resource, &arena);
     }
-    if (!code && probes.count > 0 && !round.has_moved) {
+    if (!code && probes.count > 0 && !round.change) {
         code = probes_run(&round, probes.items, probes.count);
         code = code ? code : resource_move_detect(&round, resource, &arena);
     }

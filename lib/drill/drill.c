@@ -194,9 +194,9 @@ mu_drill_scope_make(struct mu_arena *arena, const struct mu_snapshot *snapshot)
     return scope;
 }
 
-bool
-mu_drill_is_placement_current(const struct mu_drill_scope *scope, uint32_t resource,
-                              const struct mu_snapshot *now, struct mu_arena *arena)
+const char *
+mu_drill_describe_change(const struct mu_drill_scope *scope, uint32_t resource,
+                         const struct mu_snapshot *now, struct mu_arena *arena)
 {
     const struct mu_drill_scope *next = mu_drill_scope_make(arena, now);
     const char *id = scope->snapshot->config->resources[resource].id;
@@ -207,14 +207,30 @@ mu_drill_is_placement_current(const struct mu_drill_scope *scope, uint32_t resou
 
         if (op->resource && mu_text_is_instance(op->resource, id) &&
             mu_names_is_among(op->name, "start stop promote demote migrate_to migrate_from")) {
-            return false;
+            return mu_text_make(arena,
+                                "a %s operation of the resource is in progress; run \"muster "
+                                "wait\" and repeat the drill, or \"muster why %s\" if the "
+                                "operation keeps failing",
+                                op->name, id);
         }
     }
-    return index != MU_CONFIG_NONE &&
-           now->status->nodes_count == scope->snapshot->status->nodes_count &&
-           memcmp(&scope->roles[matrix_index(scope, resource, 0)],
-                  &next->roles[matrix_index(next, index, 0)],
-                  now->status->nodes_count * sizeof(*next->roles)) == 0;
+    if (index == MU_CONFIG_NONE ||
+        now->status->nodes_count != scope->snapshot->status->nodes_count) {
+        return "the configuration changed during the drill; repeat the drill";
+    }
+    if (memcmp(&scope->roles[matrix_index(scope, resource, 0)],
+               &next->roles[matrix_index(next, index, 0)],
+               now->status->nodes_count * sizeof(*next->roles)) == 0) {
+        return NULL;
+    }
+    if (mu_drill_find_reference_node(next, index) == MU_CONFIG_NONE) {
+        return mu_text_make(arena,
+                            "the resource is not running: it stopped or failed during the drill; "
+                            "run \"muster why %s\"",
+                            id);
+    }
+    return "the resource started, moved or changed its role during the drill; run \"muster wait\" "
+           "and repeat the drill";
 }
 
 uint32_t

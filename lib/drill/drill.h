@@ -65,10 +65,10 @@ bool mu_drill_is_protected(const struct mu_config *config, uint32_t resource);
 struct mu_drill_scope *mu_drill_scope_make(struct mu_arena *arena,
                                            const struct mu_snapshot *snapshot);
 
-/* Returns whether 'resource' is in 'now' where it is in 'scope', and is not starting or
- * stopping. */
-bool mu_drill_is_placement_current(const struct mu_drill_scope *scope, uint32_t resource,
-                                   const struct mu_snapshot *now, struct mu_arena *arena);
+/* Returns null if 'resource' is in 'now' where it is in 'scope', and is not starting or stopping.
+ * Otherwise returns why it cannot be tested, with the remedy. */
+const char *mu_drill_describe_change(const struct mu_drill_scope *scope, uint32_t resource,
+                                     const struct mu_snapshot *now, struct mu_arena *arena);
 
 /* Returns whether a drill has results for 'resource': a bundle, or a primitive outside of one
  * that is neither a fence device nor a connection. */
