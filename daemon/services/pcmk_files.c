@@ -298,7 +298,8 @@ pe_input_save(struct mu_pcmk_files *files)
     files->next_input++;
 }
 
-/* "crm history" finds the end of a transition by this form. */
+/* "crm history" finds the end of a transition by this form, and its result by the last
+ * "Complete" or "Stopped" in the line. */
 static void
 transition_end_log(struct mu_pcmk_files *files)
 {
@@ -312,10 +313,13 @@ transition_end_log(struct mu_pcmk_files *files)
         }
         mu_log(MU_TRACE_INFO,
                "crmd: Transition %llu (Complete=%u, Incomplete=%u, "
-               "Source=%s/pengine/pe-input-%u.bz2): %s",
+               "Source=%s/pengine/pe-input-%u.bz2): %s (for \"crm history\": the scheduler's "
+               "plan %s)",
                (unsigned long long)files->open_plan, finished, state->actions_count - finished,
                MU_PCMK_DISK_TOP, files->open_input,
-               finished == state->actions_count ? "Complete" : "Stopped");
+               finished == state->actions_count ? "Complete" : "Stopped",
+               finished == state->actions_count ? "has finished"
+                                                : "ended before all of its actions had finished");
     }
     files->open_plan = 0;
 }
