@@ -103,7 +103,7 @@ static const struct expectation queries[] = {
 };
 
 static const enum mu_node_query_type query_types[] = {
-#define QUERY(type, handler, name, argument, permission) MU_NODE_QUERY_##type,
+#define QUERY(type, handler, name, argument, permission, description) MU_NODE_QUERY_##type,
 #include "api/node_query.def"
 #undef QUERY
 };
@@ -314,6 +314,7 @@ START_TEST(the_log_names_the_user)
     fixture_init(&fixture, true, "");
     line = log_capture(FIXTURE_ROOT, query);
     ck_assert(strstr(line, "requested by user \"root\"") && strstr(line, "\"remote-key\" node=w1"));
+    ck_assert(strstr(line, ": replace the key of a remote node (node query \"remote-key\""));
     ck_assert_ptr_null(strstr(line, "0123abcd"));
     ck_assert(strstr(log_capture(FIXTURE_ADMIN, query), "refused for user \"admin\" (uid 1"));
     ck_assert(strstr(log_capture(FIXTURE_REMOTE, query), "refused for user \"root on w1\""));

@@ -111,7 +111,7 @@ END_TEST
 START_TEST(no_row_shadows_another)
 {
     static const enum mu_node_query_type types[] = {
-#define QUERY(type, handler, name, argument, permission) MU_NODE_QUERY_##type,
+#define QUERY(type, handler, name, argument, permission, description) MU_NODE_QUERY_##type,
 #include "api/node_query.def"
 #undef QUERY
     };

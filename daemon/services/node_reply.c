@@ -167,7 +167,7 @@ remote_key_reply(const struct call *call)
 }
 
 static char *(*const handlers[])(const struct call *call) = {
-#define QUERY(type, handler, name, argument, permission) handler##_reply,
+#define QUERY(type, handler, name, argument, permission, description) handler##_reply,
 #include "api/node_query.def"
 #undef QUERY
 };

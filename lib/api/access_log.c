@@ -33,14 +33,16 @@ query_describe(const char *wire, struct mu_text_buffer *text)
         mu_text_buffer_add(text, "unknown node query");
         return false;
     }
-    mu_text_buffer_add(text, "node query \"%s\"", mu_node_query_name(query.type));
+    mu_text_buffer_add(text, "%s (node query \"%s\"", mu_node_query_describe(query.type),
+                       mu_node_query_name(query.type));
     if (query.node[0]) {
         mu_text_buffer_add(text, " node=%.64s", query.node);
     }
     if (query.type == MU_NODE_QUERY_NODELIST || query.type == MU_NODE_QUERY_WATCHDOG_TEST) {
-        mu_text_buffer_add(text, " %.256s", query.text);
+        mu_text_buffer_add(text, " %.256s)", query.text);
         return false;
     }
+    mu_text_buffer_add(text, ")");
     return true;
 }
 

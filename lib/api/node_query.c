@@ -12,9 +12,10 @@ static const struct row {
     const char *name;
     enum mu_node_query_argument argument;
     enum mu_node_query_permission permission;
+    const char *description;
 } rows[] = {
-#define QUERY(type, handler, name, argument, permission) \
-    {name, MU_NODE_ARGUMENT_##argument, MU_NODE_PERMISSION_##permission},
+#define QUERY(type, handler, name, argument, permission, description) \
+    {name, MU_NODE_ARGUMENT_##argument, MU_NODE_PERMISSION_##permission, description},
 #include "api/node_query.def"
 #undef QUERY
 };
@@ -132,6 +133,12 @@ const char *
 mu_node_query_name(enum mu_node_query_type type)
 {
     return rows[type].name;
+}
+
+const char *
+mu_node_query_describe(enum mu_node_query_type type)
+{
+    return rows[type].description;
 }
 
 enum mu_node_query_permission

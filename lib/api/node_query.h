@@ -30,7 +30,7 @@
 enum { MU_NODE_QUERY_LOG_SIZE_MAX = 8 << 20 };
 
 enum mu_node_query_type {
-#define QUERY(type, handler, name, argument, permission) MU_NODE_QUERY_##type,
+#define QUERY(type, handler, name, argument, permission, description) MU_NODE_QUERY_##type,
 #include "api/node_query.def"
 #undef QUERY
 };
@@ -74,6 +74,9 @@ const char *mu_node_query_format(const struct mu_node_query *query, struct mu_ar
 
 /* Returns the name of 'type' on the wire. */
 const char *mu_node_query_name(enum mu_node_query_type type);
+
+/* Returns what the query does, as a verb and an object. */
+const char *mu_node_query_describe(enum mu_node_query_type type);
 
 /* Returns what a client needs to send 'wire'; DENIED if it does not parse. */
 enum mu_node_query_permission mu_node_query_permission(const char *wire);
