@@ -85,39 +85,36 @@ own_name(const struct mu_driver *driver)
     return node ? node->name : "";
 }
 
-/* Who has asked for what, and why: the configuration keeps that itself. */
 static void
-request_log(const struct mu_request *request)
+request_log(struct mu_driver *driver, const struct mu_request *request)
 {
-    static const char *const words[] = {
-        [MU_REQUEST_CLEANUP] = "a cleanup",
-        [MU_REQUEST_ATTRIBUTE] = "a change of attribute",
-        [MU_REQUEST_FENCE] = "fencing",
-        [MU_REQUEST_UNFENCE] = "unfencing",
-        [MU_REQUEST_CONFIRM] = "manual confirmation of the fencing",
-        [MU_REQUEST_TICKET] = "a change of ticket",
-        [MU_REQUEST_FAIL] = "a simulated failure",
-        [MU_REQUEST_FORCE_START] = "a forced start",
-        [MU_REQUEST_WITHDRAW] = NULL,
-        [MU_REQUEST_FENCE_RELEASE] = "the release of the fencing pause",
-    };
-    const char *word = words[request->type];
-    bool is_fencing = request->type == MU_REQUEST_FENCE || request->type == MU_REQUEST_CONFIRM ||
-                      request->type == MU_REQUEST_UNFENCE;
+    struct mu_arena arena;
+    const char *line;
 
-    if (request->client == 0 || !word) {
+    mu_arena_init(&arena, SIZE_MAX / 2);
+    line = mu_request_log_add(&driver->request_log, request, &arena);
+    if (line) { /* Agents set attributes all the time. */
+        mu_log(request->type == MU_REQUEST_ATTRIBUTE ? MU_TRACE_DEBUG : MU_TRACE_INFO, "%s", line);
+    }
+    mu_arena_done(&arena);
+}
+
+static void
+failure_log(const struct mu_driver *driver, const struct mu_effect_reply *reply)
+{
+    struct mu_arena arena;
+    const char *line;
+
+    if (!reply->error) {
         return;
     }
-    /* Agents set attributes all the time. */
-    mu_log(
-        request->type == MU_REQUEST_ATTRIBUTE ? MU_TRACE_DEBUG : MU_TRACE_INFO,
-        "user \"%s\" requested %s%s%s%s%s%s%s (%s%s%s)", request->user, word,
-        request->name ? " " : "", request->name ? request->name : "",
-        request->resource ? " of resource " : "", request->resource ? request->resource : "",
-        !request->node ? "" : is_fencing ? " of node " : " on node ",
-        request->node ? request->node : "",
-        request->program ? request->program : "unknown program",
-        request->message ? ": " : "", request->message ? request->message : "");
+    mu_arena_init(&arena, SIZE_MAX / 2);
+    line = mu_request_log_describe_failure(&driver->request_log, reply->request, reply->text,
+                                           &arena);
+    if (line) {
+        mu_log(MU_TRACE_INFO, "%s", line);
+    }
+    mu_arena_done(&arena);
 }
 
 /* ---- Steps and effects --------------------------------------------------- */
@@ -148,7 +145,7 @@ api_submit(void *context, const struct mu_request *request)
     if (mu_request_queue_add(&driver->requests, &numbered) < 0) {
         return 0;
     }
-    request_log(request);
+    request_log(driver, &numbered);
     arm_once(&driver->work, 0);
     return driver->next_request++;
 }
@@ -272,6 +269,7 @@ effect_perform(struct mu_driver *driver, const struct mu_effect *effect)
         mu_fallback_file_write(driver->config.settings->run_folder, effect->fallback);
         break;
     case MU_EFFECT_REPLY:
+        failure_log(driver, &effect->reply);
         mu_api_reply(driver->api, &effect->reply);
         break;
     case MU_EFFECT_NODE_QUERY:

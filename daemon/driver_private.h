@@ -6,6 +6,7 @@
  *
  * Invariant: only mu_driver_step() steps the core, and never from within a step. */
 
+#include "api/request_log.h"
 #include "daemon/api/request_queue.h"
 #include "daemon/corosync/ring_contest.h"
 #include "daemon/driver.h"
@@ -26,6 +27,7 @@ struct mu_driver {
     struct mu_ring *ring;
     struct mu_ring_facts *ring_facts;
     struct mu_ipc *ipc;
+    struct mu_request_log request_log;
     struct mu_api *api;
     struct mu_remote_clients *asks;
     struct mu_transport *transport;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "api/access_log.h"
+#include "api/request_log.h"
 #include "base/array.h"
 #include "base/field.h"
 #include "base/text.h"
@@ -306,6 +307,33 @@ log_capture(enum fixture_user user, const char *request)
     return text;
 }
 
+START_TEST(the_log_reports_a_failed_request)
+{
+    struct mu_request request = {.type = MU_REQUEST_CLEANUP,
+                                 .client = 1,
+                                 .request = 7,
+                                 .user = "root",
+                                 .resource = "site",
+                                 .program = "muster",
+                                 .message = "muster resource cleanup nginx"};
+    static struct mu_request_log log;
+    struct mu_arena arena;
+
+    fixture_init(&fixture, true, "");
+    mu_arena_init(&arena, 1 << 20);
+    ck_assert_str_eq(
+        mu_request_log_add(&log, &request, &arena),
+        "user \"root\" requested a cleanup of resource site (muster resource cleanup nginx)");
+    ck_assert_str_eq(
+        mu_request_log_describe_failure(&log, 7, "no quorum", &arena),
+        "the request of user \"root\" for a cleanup of resource site failed: no quorum");
+    ck_assert_ptr_null(mu_request_log_describe_failure(&log, 8, "no quorum", &arena));
+    request.message = NULL;
+    ck_assert(strstr(mu_request_log_add(&log, &request, &arena), "site (muster)"));
+    mu_arena_done(&arena);
+}
+END_TEST
+
 START_TEST(the_log_names_the_user)
 {
     const char *query = "{'request': 'survey', 'name': 'remote-key w1 0123abcd'}";
@@ -371,6 +399,7 @@ main(void)
     tcase_add_loop_test(tcase, every_node_query_as_every_user, 0, 2 * (int)MU_COUNT(query_types));
     tcase_add_loop_test(tcase, a_role_covers_what_the_cluster_reads, 0, (int)MU_COUNT(insertions));
     tcase_add_test(tcase, the_log_names_the_user);
+    tcase_add_test(tcase, the_log_reports_a_failed_request);
     tcase_add_test(tcase, only_polls_and_refusals_are_limited);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_ENV);
