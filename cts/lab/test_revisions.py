@@ -277,7 +277,7 @@ class Revisions(LabTest):
         newest = self.same_everywhere()[0]
         self.assertEqual(newest["objects"], 2)
         self.assertEqual(newest["message"],
-                         "commit: added primitive b, added primitive c")
+                         "muster configure: added primitive b, added primitive c")
 
     def test_what_agents_call_is_in_the_log_too(self):
         self.lab.run("node2", "/usr/libexec/muster/pcmk/crm_attribute",

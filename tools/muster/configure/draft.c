@@ -65,7 +65,7 @@ line_make(struct mu_tool *tool, const struct mu_draft *draft)
         return;
     }
     mu_text_buffer_init(&text, &tool->arena);
-    mu_text_buffer_add(&text, "commit:");
+    mu_text_buffer_add(&text, "muster configure:");
     json_array_foreach(objects, i, one)
     {
         if (text.length > LINE_SIZE_MAX) {
