@@ -12,6 +12,7 @@
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/tool_past.h"
+#include "tools/common/client/live.h"
 #include "tools/common/host/local_daemon.h"
 #include "tools/common/host/local_settings.h"
 #include "tools/common/status/new_failures.h"
@@ -308,20 +309,39 @@ mu_client_settle(struct mu_tool *tool)
     return code;
 }
 
-int
-mu_client_wait_idle(struct mu_tool *tool, bool *ret_is_idle)
+static int
+idle_wait_within(struct mu_tool *tool, int64_t timeout_ms, struct mu_client_answer *answer,
+                 bool *ret_is_idle)
 {
-    struct mu_client_answer answer = {.takes_refusal = true};
     struct mu_connection *ipc;
     int code = mu_client_open(tool, &ipc);
 
+    *answer = (struct mu_client_answer){.takes_refusal = true};
     if (code) {
         return code;
     }
-    code = mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "wait"),
-                            mu_tool_timeout_ms(tool, SETTLE_MS), &answer);
+    code = mu_client_ask_on(tool, ipc, json_pack("{s:s}", "request", "wait"), timeout_ms, answer);
     mu_connection_close(ipc);
-    json_decref(answer.result);
+    json_decref(answer->result);
     *ret_is_idle = code == MU_TOOL_OK;
     return code == MU_TOOL_FAILED ? MU_TOOL_OK : code;
+}
+
+int
+mu_client_wait_idle(struct mu_tool *tool, bool *ret_is_idle)
+{
+    const int64_t timeout_ms = mu_tool_timeout_ms(tool, SETTLE_MS);
+    const bool is_silent = tool->is_peer || tool->is_quiet || tool->is_json ||
+                           timeout_ms <= (int64_t)2 * MU_LIVE_SILENCE_MS;
+    struct mu_client_answer answer;
+    int code = idle_wait_within(tool, is_silent ? timeout_ms : MU_LIVE_SILENCE_MS, &answer,
+                                ret_is_idle);
+
+    if (!code && !is_silent && answer.error == -ETIMEDOUT) {
+        json_auto_t *status = mu_client_try_status();
+
+        mu_live_announce_wait(tool, status, "its pending actions");
+        code = idle_wait_within(tool, timeout_ms - MU_LIVE_SILENCE_MS, &answer, ret_is_idle);
+    }
+    return code;
 }

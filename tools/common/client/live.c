@@ -9,6 +9,7 @@
 #include "tools/common/cli/field.h"
 #include "tools/common/client/client.h"
 #include "tools/common/status/new_failures.h"
+#include "tools/common/status/status_cause.h"
 
 enum {
     DEPTH_MAX = 4,   /* A primitive in a group in a clone, and one more. */
@@ -194,11 +195,48 @@ mu_live_time_left_ms(const struct mu_tool *tool, int64_t default_ms)
     return spent_ms < tool->timeout_ms ? tool->timeout_ms - spent_ms : 0;
 }
 
+const char *
+mu_live_describe_wait(struct mu_arena *arena, const json_t *status)
+{
+    mu_field_foreach(one, status, "fencing") {
+        const char *target = mu_field_text(one, "target");
+
+        if (target && mu_status_cause_find_fencing(status, target)) {
+            return mu_text_make(arena, "the fencing of node \"%s\"", target);
+        }
+    }
+    mu_field_foreach(one, status, "resources") {
+        if (mu_field_text_equals(one, "kind", "primitive") && mu_field_text(one, "pending")) {
+            return mu_text_make(arena, "the %s operation of resource \"%s\"",
+                                mu_field_text(one, "pending"), mu_field_text_or(one, "id", ""));
+        }
+    }
+    return NULL;
+}
+
+void
+mu_live_announce_wait(struct mu_tool *tool, const json_t *status, const char *otherwise)
+{
+    static bool is_announced; /* A command can wait often. */
+    const char *awaited;
+
+    if (is_announced || tool->is_peer || tool->is_quiet || tool->is_json) {
+        return;
+    }
+    awaited = mu_live_describe_wait(&tool->arena, status);
+    is_announced = awaited || otherwise;
+    if (is_announced) {
+        mu_tool_say(tool, "waiting for the cluster to finish %s; see \"muster status\"",
+                    awaited ? awaited : otherwise);
+    }
+}
+
 int
 mu_live_wait(struct mu_tool *tool, int64_t timeout_ms,
              mu_live_enough *is_enough, void *context, json_t **ret_status,
              bool *ret_is_enough)
 {
+    const int64_t announce_ms = mu_tool_now_ms() + MU_LIVE_SILENCE_MS;
     int64_t end_ms = mu_tool_now_ms() + timeout_ms;
     struct mu_client_answer answer = {0};
     struct mu_connection *ipc;
@@ -231,6 +269,9 @@ mu_live_wait(struct mu_tool *tool, int64_t timeout_ms,
         left_ms = end_ms - mu_tool_now_ms();
         if (*ret_is_enough || left_ms <= 0) {
             break;
+        }
+        if (mu_tool_now_ms() >= announce_ms) {
+            mu_live_announce_wait(tool, *ret_status, NULL);
         }
         error = mu_connection_next_event(ipc, left_ms < LOOK_MS ? left_ms : LOOK_MS, &event, &err);
         free(event);

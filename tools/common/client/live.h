@@ -54,6 +54,16 @@ MU_NODISCARD int mu_live_fail_without_quorum(struct mu_tool *tool, const char *a
  * option, 'default_ms'. */
 int64_t mu_live_time_left_ms(const struct mu_tool *tool, int64_t default_ms);
 
+/* A command that has waited this long reports what it is waiting for. */
+enum { MU_LIVE_SILENCE_MS = 5000 };
+
+/* Returns a fencing or else a resource operation that is pending in 'status', or null. */
+const char *mu_live_describe_wait(struct mu_arena *arena, const json_t *status);
+
+/* Prints what the cluster is waiting for, once per command. If 'status' does not show that, it
+ * prints 'otherwise', unless that is null. Pacemaker's commands print nothing. */
+void mu_live_announce_wait(struct mu_tool *tool, const json_t *status, const char *otherwise);
+
 /* Judges a status while mu_live_wait() waits: true when it is enough. */
 typedef bool mu_live_enough(const json_t *status, void *context);
 
