@@ -24,6 +24,8 @@ const struct mu_refused mu_refused_items[] = {
     {"maintenance action",
      USE("resource start") ", \"stop\" or \"refresh\", so that the cluster "
                            "records the result"},
+    {"fence confirm",
+     "after you have verified that the node is powered off, " USE("node clearstate NODE")},
     {"cluster rename",
      "change cluster_name in corosync.conf(5) and the property cluster-name"},
     {"cluster diff", "use \"ssh NODE cat FILE | diff FILE -\""},
