@@ -373,6 +373,24 @@ echo '<resource-agent name="Slow"><parameters/>
                    .replace("<status/>", f"<status>{members}</status>"))
         self.assertIn("web was deleted", self.run_tool("audit").stdout)
 
+    def test_notes_about_a_change_are_printed_only_if_it_is_made(self):
+        self.good("configure", "load", "update", "-", text=f"primitive db {DUMMY}\nlocation home db 5: alpha\n")
+        done = self.run_tool("configure", "delete", "db", "--if-revision", "0.1")
+        self.assertEqual(done.returncode, 5, done.stderr)
+        self.assertNotIn("is removed", done.stderr)
+        self.assertIn('constraint "home" is removed', self.run_tool("configure", "delete", "db").stderr)
+
+    @needs_agents
+    def test_an_unknown_parameter_is_reported_as_stored(self):
+        self.good("configure", "primitive", "db", DUMMY)
+        words = "resource", "param", "db", "set"
+        self.assertNotIn("is stored", self.run_tool(*words, "fake", "1").stderr)
+        self.assertNotIn("is stored", self.run_tool(*words, "fkae", "1", "--dry-run").stderr)
+        self.assertIn('the change of "db" is stored despite the warning', self.run_tool(*words, "fkae", "1").stderr)
+
+    def test_fence_confirm_names_clearstate(self):
+        self.refused("fence", "confirm", "alpha", code=2, holds="muster node clearstate")
+
     def test_a_preview_warns_of_standby_on_the_last_node(self):
         self.run_web_on_alpha()
         self.assertIn("no node would be left", self.run_tool("node", "standby", "alpha", "--dry-run").stderr)

@@ -1,0 +1,63 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""What the commands and the log report during an incident."""
+
+import os
+import sys
+
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from lab import DUMMY, LabTest, run_tests  # noqa: E402
+
+BROKEN = """#!/bin/sh
+case $1 in
+meta-data) echo '<resource-agent name="Broken"><parameters/><actions/></resource-agent>' ;;
+monitor) exit 7 ;;
+start) exit 5 ;;
+esac
+"""
+
+
+class Messages(LabTest):
+    shares_lab = False
+
+    def define_on(self, node: str) -> None:
+        self.good("--wait", "configure", "load", "update", "-",
+                  text=f"primitive web {DUMMY}\nlocation home web 50: {node}\n")
+
+    def test_a_refused_deletion_removes_no_constraint(self) -> None:
+        self.good("configure", "property", "fencing-enabled=false")
+        self.define_on("node1")
+        done = self.tool("configure", "delete", "web")
+        self.assertIn("nothing was changed", done.stderr)
+        self.assertNotIn("is removed", done.stderr)
+        self.assertRegex(self.done("configure", "delete", "web", "--force").stderr,
+                         'constraint "home" is removed.*\nrevision')
+
+    def test_why_names_the_log_file_of_agents(self) -> None:
+        self.good("configure", "property", "fencing-enabled=false")
+        self.lab.install_agent("Broken", BROKEN)
+        self.good("--wait", "configure", "primitive", "web", "ocf:lab:Broken")
+        text = " ".join(self.tool("why", "web").stdout.split())
+        self.assertIn("missing or unusable program or configuration", text)
+        self.assertIn("also log to /var/log/pacemaker/pacemaker.log on node", text)
+
+    def test_a_wait_names_the_fencing_and_a_refusal_is_logged(self) -> None:
+        self.good("configure", "primitive", "power", "stonith:fence_lab")
+        self.define_on("node2")
+        self.lab.fence_mode("fail")
+        self.lab.cut("node2")
+        self.lab.wait(lambda: self.status()["fencing"], "node2 is being fenced")
+        for words in ("resource", "move", "web", "node3"), ("--wait", "resource", "meta", "web", "set", "a", "1"):
+            done = self.tool(*words, "--timeout", "11")
+            self.assertEqual(done.stderr.count('finish the fencing of node "node2"'), 1, done.stderr)
+
+        self.lab.cut("node3")
+        self.lab.wait(lambda: not self.lab.cluster("node1")["quorate"], "node1 has no quorum")
+        self.assertEqual(self.tool("resource", "cleanup", "web").returncode, 1)
+        self.lab.wait(lambda: 'the request of user "root" for a cleanup of resource web failed: '
+                      in self.lab.log("node1", "musterd.log"), "the refusal is logged")
+
+
+if __name__ == "__main__":
+    run_tests()
