@@ -40,11 +40,16 @@ static const char *
 failure_words(const struct mu_state_history *failure, struct mu_arena *arena)
 {
     static const char *const words[RC_WORDS_COUNT] = {
-        "unexpectedly found it running",   "failed",
-        "failed: invalid parameter",       "failed: the agent does not implement this action",
-        "failed: insufficient privileges", "failed: required software is not installed",
-        "failed: not configured",          "found it not running",
-        "unexpectedly found it promoted",  "found it failed in the promoted role",
+        "unexpectedly found it running",
+        "failed",
+        "failed: invalid parameter",
+        "failed: the agent does not implement this action",
+        "failed: insufficient privileges",
+        "failed: a required program or configuration file is missing or unusable",
+        "failed: not configured",
+        "found it not running",
+        "unexpectedly found it promoted",
+        "found it failed in the promoted role",
     };
 
     if (failure->rc == MU_RC_HEALTH_CHECK) {
