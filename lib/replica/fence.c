@@ -1310,44 +1310,24 @@ split_delay_ms(const struct mu_state *state, const struct mu_state_fence *fence,
     return mu_fence_race_delay_ms(state, &race, arena);
 }
 
-/* The delay is there to let one side of a split win.
- * The random part is drawn from the operation's id, so that every replica
- * agrees on it. */
+/* The delay is there to let one side of a split win. */
 int64_t
 mu_fence_first_delay_ms(const struct mu_state *state,
                         const struct mu_state_fence *fence, uint32_t index,
                         struct mu_arena *arena)
 {
     const struct mu_params_context device = device_of(state, index);
-    const struct mu_state_node *target =
-        mu_state_find_node(state, fence->target_id);
-    const char *name = target ? target->name : "";
-    int64_t base_ms = 0;
-    int64_t max_ms = 0;
+    struct mu_fence_race_delay base;
 
     /* Nobody shoots back at who lets a node in. */
     if (strcmp(fence->action, "on") == 0 || fence->delay_ms < 0) {
         return fence->client && fence->delay_ms > 0 ? fence->delay_ms : 0;
     }
-    if (index != MU_CONFIG_NONE) {
-        base_ms = mu_device_delay_ms(arena, &device, "pcmk_delay_base", name);
-        max_ms = mu_device_delay_ms(arena, &device, "pcmk_delay_max", name);
+    base = mu_fence_race_read_delay(state, fence, &device, arena);
+    if (fence->delay_ms == 0 && !base.is_capped) {
+        return base.ms + split_delay_ms(state, fence, base.ms, arena);
     }
-    if (max_ms > 0 && max_ms < base_ms) {
-        base_ms = max_ms;
-    }
-    if (max_ms > base_ms) {
-        struct mu_digest digest =
-            mu_digest_of(&fence->target_incarnation,
-                         sizeof(fence->target_incarnation));
-
-        base_ms += (int64_t)(digest.low % (uint64_t)(max_ms - base_ms));
-    }
-    /* pcmk_delay_max limits the total. */
-    if (fence->delay_ms == 0 && (base_ms == 0 || max_ms == 0)) {
-        return base_ms + split_delay_ms(state, fence, base_ms, arena);
-    }
-    return base_ms + fence->delay_ms;
+    return base.ms + fence->delay_ms;
 }
 
 static bool

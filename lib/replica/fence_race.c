@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/digest.h"
 #include "base/value.h"
 #include "model/device.h"
 #include "model/lookup.h"
@@ -122,11 +123,31 @@ head_start_ms(const struct mu_state *state, const struct mu_fence_race *race)
 }
 
 static int64_t
-own_delay_ms(const struct mu_fence_race *race, const char *name, struct mu_arena *arena)
+param_ms(const struct mu_params_context *device, const char *name, const char *node,
+         struct mu_arena *arena)
 {
-    return race->device.resource == MU_CONFIG_NONE
-               ? 0
-               : mu_device_delay_ms(arena, &race->device, name, race->self->name);
+    return device->resource == MU_CONFIG_NONE ? 0 : mu_device_delay_ms(arena, device, name, node);
+}
+
+/* The random part is drawn from the target's incarnation, so that every replica agrees on it. */
+struct mu_fence_race_delay
+mu_fence_race_read_delay(const struct mu_state *state, const struct mu_state_fence *fence,
+                         const struct mu_params_context *device, struct mu_arena *arena)
+{
+    const struct mu_state_node *target = mu_state_find_node(state, fence->target_id);
+    const char *name = target ? target->name : "";
+    const int64_t max_ms = param_ms(device, "pcmk_delay_max", name, arena);
+    int64_t ms = param_ms(device, "pcmk_delay_base", name, arena);
+
+    if (max_ms > ms) {
+        const struct mu_digest digest =
+            mu_digest_of(&fence->target_incarnation, sizeof(fence->target_incarnation));
+
+        ms += (int64_t)(digest.low % (uint64_t)(max_ms - ms));
+    } else if (max_ms > 0) {
+        ms = max_ms;
+    }
+    return (struct mu_fence_race_delay){ms, ms > 0 && max_ms > 0};
 }
 
 /* Equal delays choose no survivor: both nodes would fence at the same moment. */
@@ -134,10 +155,11 @@ static bool
 is_decided_by_user(const struct mu_state *state, const struct mu_fence_race *race,
                    struct mu_arena *arena)
 {
-    return race->base_ms != own_delay_ms(race, "pcmk_delay_base", arena) ||
-           (race->base_ms > 0 && (mu_state_level(state) < MU_FEATURE_EQUAL_DELAYS ||
-                                  own_delay_ms(race, "pcmk_delay_max", arena) > 0 ||
-                                  has_user_delay(race->device)));
+    return race->base_ms != param_ms(&race->device, "pcmk_delay_base", race->self->name, arena) ||
+           (race->base_ms > 0 &&
+            (mu_state_level(state) < MU_FEATURE_EQUAL_DELAYS ||
+             param_ms(&race->device, "pcmk_delay_max", race->self->name, arena) > 0 ||
+             has_user_delay(race->device)));
 }
 
 int64_t

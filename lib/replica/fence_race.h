@@ -18,6 +18,17 @@ struct mu_fence_race {
     int64_t base_ms;                 /* The configured delay before 'target' is fenced. */
 };
 
+struct mu_fence_race_delay {
+    int64_t ms;
+    bool is_capped; /* It is not zero, and pcmk_delay_max forbids a longer one. */
+};
+
+/* Returns the delay that 'device', which can be none, configures for 'fence'. */
+struct mu_fence_race_delay mu_fence_race_read_delay(const struct mu_state *state,
+                                                    const struct mu_state_fence *fence,
+                                                    const struct mu_params_context *device,
+                                                    struct mu_arena *arena);
+
 /* Records that the device of 'fence' has succeeded after 'exec_ms'. */
 void mu_fence_race_measure(struct mu_state *state, const struct mu_state_fence *fence,
                            int64_t exec_ms);
