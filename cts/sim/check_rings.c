@@ -105,13 +105,21 @@ has_received_more(const struct mu_sim *sim, uint32_t node, uint32_t other)
 
 /* A cold start that lost quorum before it was confirmed might have loaded a mere proposal. The disk
  * of 'node' can hold the committed rival, and no HELLO shows whether the two are the same. Any node
- * that shares the state of 'other' can have been the source of that cold start. */
+ * that shares the state of 'other' can have been the source of that cold start. The same doubt
+ * applies to a proposal that 'other' has carried into an epoch that it could not reserve. */
 static bool
 may_have_rival(const struct mu_sim *sim, uint32_t node, uint32_t other)
 {
     const struct mu_state *state = mu_core_get_state(sim->nodes[other].core);
     const struct mu_check_stored *stored = sim->checks.stored;
 
+    if (state->proposal.is_present && stored[node].index == state->proposal.index &&
+        MU_ANY(member, state->members, state->members_count,
+               stored[member->node_id].index == stored[node].index &&
+                   stored[member->node_id].epoch < stored[node].epoch &&
+                   stored[member->node_id].epoch < mu_state_epoch_known(state->epoch))) {
+        return true;
+    }
     return state->is_unconfirmed && !state->is_quorate &&
            stored[node].index == mu_state_sequence(state) &&
            MU_ANY(member, state->members, state->members_count,
