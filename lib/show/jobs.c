@@ -105,8 +105,7 @@ wait_reason_add(const struct view *view, const struct mu_job *job, json_t *row)
         why = mu_text_make(view->scratch,
                            "its state on node \"%s\" is unknown until the node is fenced or returns",
                            unclean->name);
-    }
-    if (job->running > 0 && view->why_unstored) {
+    } else if (job->running > 0 && view->why_unstored) {
         why = mu_text_make(view->scratch, "no result can be stored: %s", view->why_unstored);
     }
     if (why) {
