@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""A node that returns during the fence delay, with real Corosync."""
+"""A split of two nodes that heals during the fence delay, with real Corosync."""
 
 import os
 import sys
@@ -13,15 +13,15 @@ from lab import Lab, LabTest, run_tests  # noqa: E402
 class Return(LabTest):
     @classmethod
     def make_lab(cls):
-        return Lab(3)
+        return Lab(2)
 
     def test_the_node_is_admitted_and_the_status_reports_no_failure(self):
         lab = self.lab
         self.good("--wait", "configure", "primitive", "power", "stonith:fence_lab", "params",
                   "pcmk_delay_base=10min")
-        lab.isolate("node3")
+        lab.isolate("node2")
         lab.wait(lambda: "waiting for its delay" in self.tool("status").stdout, "the delay runs")
-        lab.rejoin("node3")
+        lab.rejoin("node2")
         lab.wait_online()
         self.assertIn("cancelled", self.good("fence", "history"))
         self.assertNotIn("fencing failed", self.tool("status").stdout)

@@ -17,6 +17,7 @@
 #include "node/provisional.h"
 #include "replica/doubt.h"
 #include "replica/fence.h"
+#include "replica/fence_race.h"
 #include "replica/grace.h"
 #include "replica/remotes.h"
 
@@ -1358,6 +1359,12 @@ mu_view_may_join(struct mu_core *core, const struct mu_core_hello *hello)
         mu_machine_id_is_substitute(&core->state, node, hello->body.boot_id,
                                     hello->body.machine_id)) {
         return false;
+    }
+    /* A node without quorum has stopped its services, which only its fencing recovers at once. */
+    if (fence && hello->body.is_hot && (hello->body.state_view & MU_HELLO_NO_QUORUM) == 0 &&
+        mu_state_count_voters(&core->state) == 2 &&
+        mu_fence_race_may_end_in_merge(&core->state, fence, &core->scratch)) {
+        return true;
     }
     return !fence || !node || mu_fence_is_cancellable(&core->state, fence, &core->scratch) ||
            (node->boot_id[0] != '\0' &&

@@ -132,9 +132,10 @@ enum {
     MU_FEATURE_LOST_AGENT = 10,
     /* EXTEND also postpones the deadline of a fencing attempt. */
     MU_FEATURE_DEFERRED_FENCING = 10,
-    /* A lost voter that returns during the fence delay is admitted instead of fenced. */
+    /* Two nodes that merge during the fence delay do not fence each other. */
     MU_FEATURE_RETURN_IN_DELAY = 10,
-    /* One of two nodes gets a head start if their configured delays are equal. */
+    /* One of two nodes gets a head start if their configured delays are equal, and the head start
+     * counts the promoted role as priority-fencing-delay does. */
     MU_FEATURE_EQUAL_DELAYS = 10,
     /* A failed fencing is retried as soon as a fence device has been changed. */
     MU_FEATURE_REPAIRED_DEVICE = 10,

@@ -1104,20 +1104,16 @@ mu_fence_end_by_boot(struct mu_apply *apply, struct mu_state_node *target)
     }
 }
 
-/* A node that returns during the delay has only been out of reach. Fencing it would be needless, and
- * after a split of two nodes it could be the one that the delay should protect. The agent can still
- * begin while the target is admitted, so mu_fence_end() allows for a late command. A remote node
- * cannot wait for that as a pending member, and would be fenced and reprieved in turn. */
-static bool
-is_loss_in_delay(const struct mu_state *state, const struct mu_state_fence *fence,
-                 const struct mu_fence_attempt *attempt)
+/* The agent can still begin before the view is applied; mu_fence_end() allows for that. */
+bool
+mu_fence_is_in_delay(const struct mu_state *state, const struct mu_state_fence *fence,
+                     struct mu_arena *arena)
 {
-    const struct mu_state_node *target = mu_state_find_node(state, fence->target_id);
+    struct mu_fence_attempt attempt;
 
-    return mu_state_level(state) >= MU_FEATURE_RETURN_IN_DELAY && attempt->delay_ms > 0 &&
-           !target->is_remote && !fence->client && !*fence->cause_resource &&
-           !mu_state_get_attribute(target, "terminate") &&
-           state->time_ms + CLOCK_LAG_MS < agent_begin_ms(fence, attempt);
+    return fence->state == MU_FENCE_RUNNING && mu_fence_describe(state, fence, arena, &attempt) &&
+           !attempt.is_lease && attempt.delay_ms > 0 &&
+           state->time_ms + CLOCK_LAG_MS < agent_begin_ms(fence, &attempt);
 }
 
 /* A guard only withholds grants, which it can stop doing. A target that is not armed might be
@@ -1128,14 +1124,9 @@ mu_fence_is_cancellable(const struct mu_state *state, const struct mu_state_fenc
 {
     struct mu_fence_attempt attempt;
 
-    if (fence->state != MU_FENCE_RUNNING) {
-        return true;
-    }
-    if (!mu_fence_describe(state, fence, arena, &attempt)) {
-        return false;
-    }
-    return attempt.is_lease ? !attempt.is_sbd || mu_fence_lease_is_armed(state, fence->target_id)
-                            : is_loss_in_delay(state, fence, &attempt);
+    return fence->state != MU_FENCE_RUNNING ||
+           (mu_fence_describe(state, fence, arena, &attempt) && attempt.is_lease &&
+            (!attempt.is_sbd || mu_fence_lease_is_armed(state, fence->target_id)));
 }
 
 void

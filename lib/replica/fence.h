@@ -47,6 +47,10 @@ void mu_fence_end(struct mu_apply *apply, uint32_t target_id, bool is_down,
 /* Ends the pending fencing of a node that has rebooted. An "off" is recorded as cancelled. */
 void mu_fence_end_by_boot(struct mu_apply *apply, struct mu_state_node *target);
 
+/* Returns whether the device's agent has not begun, because the fence delay is still running. */
+bool mu_fence_is_in_delay(const struct mu_state *state, const struct mu_state_fence *fence,
+                          struct mu_arena *arena);
+
 /* Tells whether the target of the pending 'fence' may rejoin without a reboot, which cancels
  * the fencing: no device has a command that could still reach the node. */
 bool mu_fence_is_cancellable(const struct mu_state *state, const struct mu_state_fence *fence,

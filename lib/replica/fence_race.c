@@ -10,11 +10,13 @@
 #include "model/lookup.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
+#include "replica/fence.h"
 
 enum {
     DELAY_MS_MIN = 5000,
     DELAY_MS_MAX = 30000, /* A head start also delays the recovery from a real failure. */
     MARGIN_MS = 2000,
+    FLAPPING_MS = 5 * 60 * 1000,
 };
 
 /* Tells whether a node ran a resource when the other one was lost, at 'lost_ms'. Only one side
@@ -37,6 +39,22 @@ was_running(const struct mu_state *state, const struct mu_state_node *node, cons
            mu_evidence_get_activity(state, row) == MU_HOLD_YES;
 }
 
+/* The scheduler adds 1 to a priority for the promoted role when it applies priority-fencing-delay.
+ * Without the same rule here, the head start could cancel that delay out. */
+static int32_t
+priority_of(const struct mu_state *state, const struct mu_state_node *node, uint32_t resource)
+{
+    const struct mu_config *config = state->config;
+    const int32_t priority =
+        mu_value_score(mu_lookup_meta(config, resource, state->wall_ms, "priority"), 0);
+    const struct mu_state_history *row =
+        mu_evidence_find_last_op(state, node->id, config->resources[resource].id);
+
+    return priority + (priority != 0 && config->options.priority_fencing_delay_ms > 0 && row &&
+                       mu_state_level(state) >= MU_FEATURE_EQUAL_DELAYS &&
+                       mu_evidence_may_be_promoted(state, row));
+}
+
 /* What a node ran: priorities first, then how many. Connections do not count: each side records
  * those of the other one as stopped, and takes them over without waiting for the fencing. */
 static int64_t
@@ -45,16 +63,13 @@ node_worth(const struct mu_state *state, const struct mu_state_node *node, int64
     int64_t worth = 0;
 
     for (uint32_t i = 0; i < state->config->resources_count; i++) {
-        const char *text;
-
         if (state->config->resources[i].kind != MU_RESOURCE_PRIMITIVE ||
             state->config->resources[i].agent_class == MU_AGENT_FENCE ||
             state->config->resources[i].remote_node != MU_CONFIG_NONE ||
             !was_running(state, node, state->config->resources[i].id, lost_ms)) {
             continue;
         }
-        text = mu_lookup_meta(state->config, i, state->wall_ms, "priority");
-        worth += (int64_t)mu_value_score(text, 0) * MU_RESOURCES_COUNT_MAX + 1;
+        worth += (int64_t)priority_of(state, node, i) * MU_RESOURCES_COUNT_MAX + 1;
     }
     return worth;
 }
@@ -171,4 +186,20 @@ mu_fence_race_delay_ms(const struct mu_state *state, const struct mu_fence_race 
     const bool is_first = own > other || (own == other && race->self->id < race->target->id);
 
     return is_first || is_decided_by_user(state, race, arena) ? 0 : head_start_ms(state, race);
+}
+
+/* The state that a merge keeps can be that of either node, so to continue would fence either one,
+ * whatever the delays say. A link that keeps failing must still end in a fencing. */
+bool
+mu_fence_race_may_end_in_merge(const struct mu_state *state, const struct mu_state_fence *fence,
+                               struct mu_arena *arena)
+{
+    const struct mu_state_node *target = mu_state_find_node(state, fence->target_id);
+
+    return mu_state_level(state) >= MU_FEATURE_RETURN_IN_DELAY && target && !fence->client &&
+           !*fence->cause_resource && !mu_state_get_attribute(target, "terminate") &&
+           !MU_ANY(past, state->fences, state->fences_count,
+                   past->state == MU_FENCE_CANCELLED &&
+                       state->wall_ms - past->ended_wall_ms < FLAPPING_MS) &&
+           mu_fence_is_in_delay(state, fence, arena);
 }

@@ -33,6 +33,10 @@ struct mu_fence_race_delay mu_fence_race_read_delay(const struct mu_state *state
 void mu_fence_race_measure(struct mu_state *state, const struct mu_state_fence *fence,
                            int64_t exec_ms);
 
+/* Returns whether 'fence' is to be cancelled if its target returns and has kept quorum. */
+bool mu_fence_race_may_end_in_merge(const struct mu_state *state,
+                                    const struct mu_state_fence *fence, struct mu_arena *arena);
+
 /* Returns how long 'self' waits beyond 'base_ms' before it fences 'target'. */
 int64_t mu_fence_race_delay_ms(const struct mu_state *state, const struct mu_fence_race *race,
                                struct mu_arena *arena);
