@@ -69,6 +69,19 @@ START_TEST(devices_are_checked_at_the_interval_and_after_a_change)
 }
 END_TEST
 
+START_TEST(a_check_by_hand_is_repeated_if_its_change_is_undone)
+{
+    configure("right");
+    ck_assert(step(true, 1000).is_due);
+    mu_fence_schedule_record_check(&schedule, &state, (struct mu_instant){1000});
+    ck_assert(!step(true, 2000).is_due);
+    configure("wrong");
+    mu_fence_schedule_record_check(&schedule, &state, (struct mu_instant){3000});
+    configure("right");
+    ck_assert(step(true, 4000).is_due);
+}
+END_TEST
+
 START_TEST(a_busy_cluster_is_checked_later_and_sooner_after_a_fault)
 {
     int64_t later_ms = step(false, 1000).next.ms;
@@ -122,6 +135,7 @@ main(void)
 
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, devices_are_checked_at_the_interval_and_after_a_change);
+    tcase_add_test(tcase, a_check_by_hand_is_repeated_if_its_change_is_undone);
     tcase_add_test(tcase, a_busy_cluster_is_checked_later_and_sooner_after_a_fault);
     tcase_add_loop_test(tcase, a_device_can_list_hundreds_of_nodes, 0, 2);
     suite_add_tcase(suite, tcase);

@@ -74,7 +74,10 @@ mu_fence_watch_on_state_change(struct mu_fence_watch *watch)
 void
 mu_fence_watch_record_check_time(struct mu_fence_watch *watch)
 {
-    watch->schedule.checked = mu_clock_now();
+    const struct mu_core *core = watch->config.core(watch->config.user);
+
+    mu_fence_schedule_record_check(&watch->schedule, core ? mu_core_get_state(core) : NULL,
+                                   mu_clock_now());
 }
 
 /* That a node is off was right while it was away, also once it is back. */

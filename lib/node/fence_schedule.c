@@ -49,3 +49,15 @@ mu_fence_schedule_step(struct mu_fence_schedule *schedule, const struct mu_state
     return (struct mu_fence_schedule_step){is_due,
                                            mu_instant_after(schedule->checked, interval_ms)};
 }
+
+/* Results for other devices replace the scheduled ones, which an undone change cannot restore. */
+void
+mu_fence_schedule_record_check(struct mu_fence_schedule *schedule, const struct mu_state *state,
+                               struct mu_instant now)
+{
+    schedule->checked = now;
+    if (state && state->config &&
+        !mu_digest_is_equal(mu_fence_methods_digest(state), schedule->devices)) {
+        schedule->devices = (struct mu_digest){0};
+    }
+}

@@ -32,6 +32,10 @@ struct mu_fence_schedule_step mu_fence_schedule_step(struct mu_fence_schedule *s
                                                      const struct mu_state *state, bool is_idle,
                                                      struct mu_instant now);
 
+/* Records that a check of the devices in 'state' has begun, scheduled or not. */
+void mu_fence_schedule_record_check(struct mu_fence_schedule *schedule,
+                                    const struct mu_state *state, struct mu_instant now);
+
 /* Returns when a step is due at the latest, after a change of the state at 'now'. */
 struct mu_instant mu_fence_schedule_due_after_change(const struct mu_fence_schedule *schedule,
                                                      struct mu_instant now);
