@@ -235,6 +235,7 @@ follow(struct mu_tool *tool, struct restart *restart, json_t *answer)
             answer, json_pack("{s:s, s:b, s:s}", "resource", id, "restarted",
                               is_well ? 1 : 0, "places", places));
         if (is_well) {
+            mu_new_failures_warn(tool, status, MU_NEW_FAILURES_ALL); /* It might have moved. */
             mu_tool_say(tool, "%s restarted on %s in %s", id, places,
                         mu_tool_format_span(&tool->arena, mu_tool_now_ms() - began_ms));
         } else if (is_lacking && *places && is_enough(status, restart)) {
