@@ -598,7 +598,7 @@ END_TEST
 
 START_TEST(the_heading_names_the_services_that_do_not_serve)
 {
-    static const char names[] = "down: db; not known to serve: mail; not serving now: web";
+    static const char names[] = "down: db; possibly down: mail; not serving now: web";
     json_auto_t *status =
         parse("{'health': 'outage', 'unserved': [{'id': 'web', 'state': 'pending'},"
               " {'id': 'db', 'state': 'down'}, {'id': 'mail', 'state': 'unknown'}]}");

@@ -605,9 +605,9 @@ add_nodes(struct report *report)
         case MU_NODE_STATE_PENDING:
             problem.message = "joining: synchronizing the cluster state";
             if (mu_fence_late_ms(state, node->id) > 0) {
-                problem.message = "rejoined, but a pending fencing operation "
-                                  "might still take effect";
-                problem.detail = "the node can run resources in a few seconds";
+                problem.message = "rejoined while it was being fenced";
+                problem.detail = "in case the fence device still acts, the cluster waits up to 10 "
+                                 "seconds before it manages resources on the node again";
             }
             break;
         case MU_NODE_STATE_LOST_GRACE:

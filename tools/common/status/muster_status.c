@@ -239,7 +239,7 @@ write_header(const struct page *page)
         add_piece(page, &column, mu_muster_status_verdict(page->status));
     } else if (json_is_null(json_object_get(cluster, "verdict")) &&
                mu_field_text_equals(page->status, "health", "healthy")) {
-        add_piece(page, &column, "failure tolerance unknown");
+        add_piece(page, &column, "failure tolerance unknown; to calculate it, run: muster audit");
     }
     if (page->has_verdict_problem) {
         add_piece(page, &column, "see: muster audit");
@@ -467,11 +467,14 @@ node_note(const struct page *page, const json_t *node)
                                                            : "fencing failed");
         mu_text_buffer_add(&note, "%s%s", when ? " " : "", when ? when : "");
         mu_text_buffer_add(&note, "%s%s", when && !page->view->is_utc ? " ago" : "",
-                           mu_self_fencing_text_method(one, note.arena));
+                           strcmp(state, "cancelled") == 0
+                               ? ""
+                               : mu_self_fencing_text_method(one, note.arena));
         if (mu_field_text(one, "cause")) {
             mu_text_buffer_add(&note, " (%s%s)",
                                is_back                          ? "cause at that time: "
-                               : strcmp(state, "retrying") == 0 ? "requested because "
+                               : strcmp(state, "retrying") == 0 || strcmp(state, "cancelled") == 0
+                                   ? "requested because "
                                                                 : "",
                                mu_field_text(one, "cause"));
         }
@@ -1203,7 +1206,7 @@ const char *
 mu_muster_status_unserved(const json_t *status, struct mu_arena *arena)
 {
     static const char *const labels[][2] = {
-        {"down", "down"}, {"unknown", "not known to serve"}, {"pending", "not serving now"}};
+        {"down", "down"}, {"unknown", "possibly down"}, {"pending", "not serving now"}};
     struct mu_text_buffer text;
 
     if (mu_field_text(json_object_get(status, "cluster"), "waiting_for")) {
