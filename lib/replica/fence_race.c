@@ -19,12 +19,12 @@ enum {
     FLAPPING_MS = 5 * 60 * 1000,
 };
 
-/* Tells whether a node ran a resource when the other one was lost, at 'lost_ms'. Only one side
+/* Returns the role of a resource on a node when the other one was lost, at 'lost_ms'. Only one side
  * learns how an operation ends that was under way then, so it counts as done on both; and only
  * one side knows of later operations, so they do not count. */
-static bool
-was_running(const struct mu_state *state, const struct mu_state_node *node, const char *resource,
-            int64_t lost_ms)
+static enum mu_role
+role_at_loss(const struct mu_state *state, const struct mu_state_node *node, const char *resource,
+             int64_t lost_ms)
 {
     const struct mu_state_history *row = mu_evidence_find_last_op(state, node->id, resource);
     const struct mu_pending_op *pending = NULL;
@@ -32,27 +32,31 @@ was_running(const struct mu_state *state, const struct mu_state_node *node, cons
     while ((pending = mu_state_next_pending_op(state, node, pending))) {
         if (pending->task != MU_TASK_MONITOR && pending->task != MU_TASK_NOTIFY &&
             pending->released_wall_ms < lost_ms && strcmp(pending->op.resource, resource) == 0) {
-            return pending->task != MU_TASK_STOP;
+            return pending->task == MU_TASK_STOP      ? MU_ROLE_STOPPED
+                   : pending->task == MU_TASK_PROMOTE ? MU_ROLE_PROMOTED
+                                                      : MU_ROLE_STARTED;
         }
     }
-    return row && strcmp(row->op.name, "stop") != 0 &&
-           mu_evidence_get_activity(state, row) == MU_HOLD_YES;
+    if (!row || strcmp(row->op.name, "stop") == 0 ||
+        mu_evidence_get_activity(state, row) != MU_HOLD_YES) {
+        return MU_ROLE_STOPPED;
+    }
+    return strcmp(row->op.name, "demote") != 0 && mu_evidence_may_be_promoted(state, row)
+               ? MU_ROLE_PROMOTED
+               : MU_ROLE_STARTED;
 }
 
 /* The scheduler adds 1 to a priority for the promoted role when it applies priority-fencing-delay.
  * Without the same rule here, the head start could cancel that delay out. */
 static int32_t
-priority_of(const struct mu_state *state, const struct mu_state_node *node, uint32_t resource)
+priority_of(const struct mu_state *state, uint32_t resource, enum mu_role role)
 {
-    const struct mu_config *config = state->config;
     const int32_t priority =
-        mu_value_score(mu_lookup_meta(config, resource, state->wall_ms, "priority"), 0);
-    const struct mu_state_history *row =
-        mu_evidence_find_last_op(state, node->id, config->resources[resource].id);
+        mu_value_score(mu_lookup_meta(state->config, resource, state->wall_ms, "priority"), 0);
 
-    return priority + (priority != 0 && config->options.priority_fencing_delay_ms > 0 && row &&
-                       mu_state_level(state) >= MU_FEATURE_EQUAL_DELAYS &&
-                       mu_evidence_may_be_promoted(state, row));
+    return priority + (priority != 0 && role == MU_ROLE_PROMOTED &&
+                       state->config->options.priority_fencing_delay_ms > 0 &&
+                       mu_state_level(state) >= MU_FEATURE_EQUAL_DELAYS);
 }
 
 /* What a node ran: priorities first, then how many. Connections do not count: each side records
@@ -63,13 +67,17 @@ node_worth(const struct mu_state *state, const struct mu_state_node *node, int64
     int64_t worth = 0;
 
     for (uint32_t i = 0; i < state->config->resources_count; i++) {
-        if (state->config->resources[i].kind != MU_RESOURCE_PRIMITIVE ||
-            state->config->resources[i].agent_class == MU_AGENT_FENCE ||
-            state->config->resources[i].remote_node != MU_CONFIG_NONE ||
-            !was_running(state, node, state->config->resources[i].id, lost_ms)) {
+        const struct mu_config_resource *resource = &state->config->resources[i];
+        enum mu_role role;
+
+        if (resource->kind != MU_RESOURCE_PRIMITIVE || resource->agent_class == MU_AGENT_FENCE ||
+            resource->remote_node != MU_CONFIG_NONE) {
             continue;
         }
-        worth += (int64_t)priority_of(state, node, i) * MU_RESOURCES_COUNT_MAX + 1;
+        role = role_at_loss(state, node, resource->id, lost_ms);
+        if (role != MU_ROLE_STOPPED) {
+            worth += (int64_t)priority_of(state, i, role) * MU_RESOURCES_COUNT_MAX + 1;
+        }
     }
     return worth;
 }
