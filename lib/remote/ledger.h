@@ -38,8 +38,8 @@ struct mu_ledger_actions {
 struct mu_ledger_actions mu_ledger_receive(struct mu_ledger *ledger, const struct mu_work *work,
                                            struct mu_arena *scratch);
 
-/* Call it after a SYNC for each active run of a former daemon. Returns whether the cluster has given
- * the run up, or never knew it, so that the caller must stop it. */
+/* Call it after a SYNC for each active run of a former daemon. Returns whether the cluster has
+ * given the run up, or never knew it, so that the caller must stop it. */
 bool mu_ledger_adopt_abandoned_run(struct mu_ledger *ledger, uint64_t number);
 
 /* Takes the end of a run from the runner, and returns the message for the executor. */

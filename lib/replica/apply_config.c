@@ -526,10 +526,10 @@ proposal_commit(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
     struct mu_state_proposal proposal = state->proposal;
+    const struct mu_digest methods = failed_methods_digest(state);
     struct mu_removed former;
     struct mu_removed instances;
     struct mu_waivers waivers;
-    struct mu_digest methods;
     const char **bans;
     struct mu_outcome *outcome;
     int r;
@@ -544,7 +544,6 @@ proposal_commit(struct mu_apply *apply)
     instances = mu_removed_list_instances(apply->scratch, state, state->config, former);
     bans = mu_apply_remote_list_bans(apply);
     waivers = mu_waiver_list(apply);
-    methods = failed_methods_digest(state);
     r = config_enforce(apply, &proposal);
     /* It was accepted when it was proposed, by the same reader. */
     if (r < 0) {

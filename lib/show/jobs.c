@@ -102,9 +102,10 @@ wait_reason_add(const struct view *view, const struct mu_job *job, json_t *row)
     const struct mu_state_node *unclean = unclean_node_find(view->state, job);
 
     if (unclean) {
-        why = mu_text_make(view->scratch,
-                           "its state on node \"%s\" is unknown until the node is fenced or returns",
-                           unclean->name);
+        why =
+            mu_text_make(view->scratch,
+                         "its state on node \"%s\" is unknown until the node is fenced or returns",
+                         unclean->name);
     } else if (job->running > 0 && view->why_unstored) {
         why = mu_text_make(view->scratch, "no result can be stored: %s", view->why_unstored);
     }
