@@ -5,6 +5,18 @@
 #include "sched/order.h"
 #include "sched/promote.h"
 
+/* A group's ban binds its first member, and the others through their colocation with that one. A
+ * colocation by node attribute can place a later member on the banned node, again and again. */
+static bool
+is_ban_binding(const struct mu_sched *sched, const struct mu_sched_resource *owner, uint32_t node)
+{
+    const uint32_t first_node = owner->kind == MU_RESOURCE_GROUP
+                                    ? mu_state_current_node(sched, owner->children[0])
+                                    : MU_STATE_NONE;
+
+    return first_node == MU_STATE_NONE || first_node == node;
+}
+
 void
 mu_deferred_stop_mark_displaced(struct mu_sched *sched)
 {
@@ -15,7 +27,8 @@ mu_deferred_stop_mark_displaced(struct mu_sched *sched)
         resource->is_half_moved = resource->dangling || resource->migrate_source != MU_STATE_NONE;
         for (const struct mu_sched_resource *at = resource; node != MU_STATE_NONE && at;
              at = at->parent) {
-            resource->is_unwelcome |= at->scores[node] <= -MU_SCORE_INFINITY;
+            resource->is_unwelcome |= at->scores[node] <= -MU_SCORE_INFINITY &&
+                                      (at == resource || is_ban_binding(sched, at, node));
         }
     }
 }
