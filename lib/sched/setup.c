@@ -1093,7 +1093,8 @@ anonymous_find(struct mu_sched *sched, uint32_t node,
                 (!is_active_anywhere(clone->children[i], &active_node) ||
                  active_node == node)) {
                 found = part_of(clone->children[i], config);
-                if (found && found->running_on.count > 0) {
+                /* Another record would rename the stop that a migration still needs. */
+                if (found && (found->running_on.count > 0 || found->dangling)) {
                     found = NULL;
                 }
             }
