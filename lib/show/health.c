@@ -132,16 +132,14 @@ struct listing {
 static void
 service_record(struct listing *listing, uint32_t index, enum service service, bool is_listed_down)
 {
-    const struct mu_config_resource *resources = listing->context->snapshot->config->resources;
+    const struct mu_config *config = listing->context->snapshot->config;
+    const uint32_t top = mu_config_outermost(config, index);
 
     if (is_listed_down) {
-        (void)json_array_append_new(listing->down, json_string(resources[index].id));
+        (void)json_array_append_new(listing->down, json_string(config->resources[index].id));
     }
-    while (resources[index].parent != MU_CONFIG_NONE) {
-        index = resources[index].parent;
-    }
-    if (service > listing->services[index]) {
-        listing->services[index] = service;
+    if (service > listing->services[top]) {
+        listing->services[top] = service;
     }
 }
 
