@@ -19,6 +19,13 @@ enum {
     FLAPPING_MS = 5 * 60 * 1000,
 };
 
+static bool
+changes_role(enum mu_task task)
+{
+    return task == MU_TASK_START || task == MU_TASK_STOP || task == MU_TASK_PROMOTE ||
+           task == MU_TASK_DEMOTE || task == MU_TASK_MIGRATE_TO || task == MU_TASK_MIGRATE_FROM;
+}
+
 /* Returns the role of a resource on a node when the other one was lost, at 'lost_ms'. Only one side
  * learns how an operation ends that was under way then, so it counts as done on both; and only
  * one side knows of later operations, so they do not count. */
@@ -30,8 +37,8 @@ role_at_loss(const struct mu_state *state, const struct mu_state_node *node, con
     const struct mu_pending_op *pending = NULL;
 
     while ((pending = mu_state_next_pending_op(state, node, pending))) {
-        if (pending->task != MU_TASK_MONITOR && pending->task != MU_TASK_NOTIFY &&
-            pending->released_wall_ms < lost_ms && strcmp(pending->op.resource, resource) == 0) {
+        if (changes_role(pending->task) && pending->released_wall_ms < lost_ms &&
+            strcmp(pending->op.resource, resource) == 0) {
             return pending->task == MU_TASK_STOP      ? MU_ROLE_STOPPED
                    : pending->task == MU_TASK_PROMOTE ? MU_ROLE_PROMOTED
                                                       : MU_ROLE_STARTED;
@@ -59,12 +66,17 @@ priority_of(const struct mu_state *state, uint32_t resource, enum mu_role role)
                        mu_state_level(state) >= MU_FEATURE_EQUAL_DELAYS);
 }
 
-/* What a node ran: priorities first, then how many. Connections do not count: each side records
- * those of the other one as stopped, and takes them over without waiting for the fencing. */
-static int64_t
+struct worth {
+    int64_t priority;
+    uint32_t count;
+};
+
+/* Returns what a node ran. Connections do not count: each side records those of the other one as
+ * stopped, and takes them over without waiting for the fencing. */
+static struct worth
 node_worth(const struct mu_state *state, const struct mu_state_node *node, int64_t lost_ms)
 {
-    int64_t worth = 0;
+    struct worth worth = {0};
 
     for (uint32_t i = 0; i < state->config->resources_count; i++) {
         const struct mu_config_resource *resource = &state->config->resources[i];
@@ -76,15 +88,15 @@ node_worth(const struct mu_state *state, const struct mu_state_node *node, int64
         }
         role = role_at_loss(state, node, resource->id, lost_ms);
         if (role != MU_ROLE_STOPPED) {
-            worth += (int64_t)priority_of(state, i, role) * MU_RESOURCES_COUNT_MAX + 1;
+            worth.priority += priority_of(state, i, role);
+            worth.count++;
         }
     }
     return worth;
 }
 
-/* The user has then chosen the survivor, which a longer head start could reverse. */
 static bool
-has_user_delay(struct mu_params_context device)
+has_agent_delay(struct mu_params_context device)
 {
     for (device.resource = 0; device.resource < device.config->resources_count; device.resource++) {
         if (mu_device_is_enabled(device.config, device.resource) &&
@@ -92,7 +104,7 @@ has_user_delay(struct mu_params_context device)
             return true;
         }
     }
-    return device.config->options.priority_fencing_delay_ms > 0;
+    return false;
 }
 
 /* Returns how long the slowest fencing with 'device' has taken, or 0. */
@@ -127,8 +139,10 @@ head_start_ms(const struct mu_state *state, const struct mu_fence_race *race)
     const struct mu_config *config = state->config;
     int64_t ms = 0;
 
+    /* With a delay of the user's, a longer head start could reverse the choice of the survivor. */
     if (mu_state_level(state) < MU_FEATURE_SLOW_DEVICE || race->device.resource == MU_CONFIG_NONE ||
-        race->is_lease || has_user_delay(race->device)) {
+        race->is_lease || has_agent_delay(race->device) ||
+        config->options.priority_fencing_delay_ms > 0) {
         return DELAY_MS_MIN;
     }
     for (uint32_t i = 0; i < config->devices_count; i++) {
@@ -173,27 +187,34 @@ mu_fence_race_read_delay(const struct mu_state *state, const struct mu_state_fen
     return (struct mu_fence_race_delay){ms, ms > 0 && max_ms > 0};
 }
 
-/* Equal delays choose no survivor: both nodes would fence at the same moment. */
+/* Equal delays and equal priorities choose no survivor: both nodes would fence at once. */
 static bool
-is_decided_by_user(const struct mu_state *state, const struct mu_fence_race *race,
+is_decided_by_user(const struct mu_state *state, const struct mu_fence_race *race, bool is_tied,
                    struct mu_arena *arena)
 {
     return race->base_ms != param_ms(&race->device, "pcmk_delay_base", race->self->name, arena) ||
            (race->base_ms > 0 &&
             (mu_state_level(state) < MU_FEATURE_EQUAL_DELAYS ||
              param_ms(&race->device, "pcmk_delay_max", race->self->name, arena) > 0 ||
-             has_user_delay(race->device)));
+             has_agent_delay(race->device) ||
+             (state->config->options.priority_fencing_delay_ms > 0 && !is_tied)));
 }
 
 int64_t
 mu_fence_race_delay_ms(const struct mu_state *state, const struct mu_fence_race *race,
                        struct mu_arena *arena)
 {
-    const int64_t own = node_worth(state, race->self, race->target->since_ms);
-    const int64_t other = node_worth(state, race->target, race->target->since_ms);
-    const bool is_first = own > other || (own == other && race->self->id < race->target->id);
+    const struct worth own = node_worth(state, race->self, race->target->since_ms);
+    const struct worth other = node_worth(state, race->target, race->target->since_ms);
+    const bool is_tied = own.priority == other.priority;
+    const bool is_first = !is_tied                   ? own.priority > other.priority
+                          : own.count != other.count ? own.count > other.count
+                                                     : race->self->id < race->target->id;
 
-    return is_first || is_decided_by_user(state, race, arena) ? 0 : head_start_ms(state, race);
+    if (is_first || is_decided_by_user(state, race, is_tied, arena)) {
+        return 0;
+    }
+    return head_start_ms(state, race);
 }
 
 /* The state that a merge keeps can be that of either node, so to continue would fence either one,
