@@ -121,6 +121,18 @@ mu_active_add(struct mu_sched *sched, struct mu_sched_resource *resource, uint32
     }
 }
 
+/* The fencing priority must agree with the head start of a two-node cluster, which counts a
+ * running promotion as done. */
+void
+mu_active_promote(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node)
+{
+    if (resource->role != MU_ROLE_PROMOTED && resource->priority != 0 && !resource->is_failed &&
+        mu_state_runs_on(resource, node)) {
+        priority_add(sched, &sched->nodes[node], 1);
+    }
+    resource->role = MU_ROLE_PROMOTED;
+}
+
 void
 mu_active_add_known(struct mu_sched_resource *resource, uint32_t node)
 {

@@ -10,6 +10,9 @@
 void mu_active_add(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node,
                    bool has_failed);
 
+/* Records that 'resource' is being promoted on 'node'. */
+void mu_active_promote(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node);
+
 /* Records that 'resource' needs no probe on 'node'. For an anonymous clone, that covers all
  * instances. */
 void mu_active_add_known(struct mu_sched_resource *resource, uint32_t node);

@@ -99,7 +99,7 @@ active_count(struct mu_sched *sched, struct mu_sched_resource *resource,
         mu_history_set_active(resource);
     }
     if (role == MU_ROLE_PROMOTED) {
-        resource->role = role;
+        mu_active_promote(sched, resource, node);
     }
     mu_active_add(sched, resource, node, false);
 }
