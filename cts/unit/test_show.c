@@ -16,6 +16,7 @@
 #include "explain/why.h"
 #include "model/failure_mark.h"
 #include "show/hazard.h"
+#include "show/job_status.h"
 #include "show/readiness.h"
 #include "show/show.h"
 #include "show/timeline.h"
@@ -870,6 +871,24 @@ START_TEST(one_service_down_is_an_outage_though_others_run)
     ck_assert_str_eq(text_of(answer, "health"), "outage");
     ck_assert_uint_eq(json_array_size(json_object_get(answer, "down")), 1);
     json_decref(answer);
+}
+END_TEST
+
+START_TEST(a_task_on_an_unclean_node_is_counted_as_unknown)
+{
+    struct mu_job job = {.id = 1, .running = 2, .ended_ms = 1};
+    struct mu_job_run runs[] = {{.job = 1, .node_id = 1}, {.job = 1, .node_id = 2}};
+
+    state.jobs = (struct mu_jobs){.jobs = &job, .jobs_count = 1, .runs = runs, .runs_count = 2};
+    for (int unclean = 0; unclean < 2; unclean++) {
+        json_t *counts;
+
+        nodes[1].state = unclean ? MU_NODE_STATE_UNCLEAN : MU_NODE_STATE_ACTIVE;
+        counts = mu_job_status_count_tasks(&sight);
+        ck_assert_int_eq(json_integer_value(json_object_get(counts, "running")), 2);
+        ck_assert_int_eq(json_integer_value(json_object_get(counts, "unknown")), unclean);
+        json_decref(counts);
+    }
 }
 END_TEST
 
@@ -2014,6 +2033,7 @@ main(void)
     tcase_add_test(tcase, an_outdated_verdict_is_not_shown);
     tcase_add_test(tcase, votes_and_disks_reach_the_problems_and_an_audit);
     tcase_add_test(tcase, one_service_down_is_an_outage_though_others_run);
+    tcase_add_test(tcase, a_task_on_an_unclean_node_is_counted_as_unknown);
     tcase_add_test(tcase, a_resource_on_an_unclean_node_is_unknown_and_then_down);
     tcase_add_test(tcase, without_fencing_no_work_waits_for_proof);
     tcase_add_test(tcase, a_resource_on_two_nodes_is_a_problem);

@@ -12,6 +12,7 @@ mu_job_status_count_tasks(const struct mu_status_context *context)
     json_int_t waiting = 0;
     json_int_t failed = 0;
     json_int_t lost = 0;
+    json_int_t unknown = 0;
 
     for (uint32_t i = 0; jobs && i < jobs->jobs_count; i++) {
         const struct mu_job *job = &jobs->jobs[i];
@@ -22,9 +23,16 @@ mu_job_status_count_tasks(const struct mu_status_context *context)
         failed += is_recent && job->counts.failed > 0;
         lost += is_recent && job->counts.lost > 0;
     }
+    for (uint32_t i = 0; jobs && i < jobs->runs_count; i++) {
+        const struct mu_state_node *node =
+            mu_state_find_node(context->state, jobs->runs[i].node_id);
+
+        unknown += node && node->state == MU_NODE_STATE_UNCLEAN;
+    }
     return running + waiting + failed + lost > 0
-               ? json_pack("{s:I, s:I, s:I, s:I}", "running", running, "waiting", waiting, "failed",
-                           failed, "lost", lost)
+               ? json_pack("{s:I, s:I, s:I, s:I, s:o*}", "running", running, "waiting", waiting,
+                           "failed", failed, "lost", lost, "unknown",
+                           unknown > 0 ? json_integer(unknown) : NULL)
                : json_null();
 }
 

@@ -1277,6 +1277,7 @@ mu_muster_status_jobs(const json_t *status, struct mu_text_buffer *text)
 {
     static const char *const names[][2] = {{"lost", "lost in the last 24 hours"},
                                            {"failed", "failed in the last 24 hours"},
+                                           {"unknown", "unknown (on a lost node)"},
                                            {"running", "running"},
                                            {"waiting", "waiting"}};
     const json_t *jobs = json_object_get(status, "jobs");
@@ -1285,6 +1286,9 @@ mu_muster_status_jobs(const json_t *status, struct mu_text_buffer *text)
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         int64_t count = mu_field_number(jobs, names[i][0]);
 
+        if (strcmp(names[i][0], "running") == 0) {
+            count -= mu_field_number(jobs, "unknown");
+        }
         if (count > 0) {
             mu_text_buffer_add(text, "%s%lld %s", between, (long long)count, names[i][1]);
             between = ", ";
