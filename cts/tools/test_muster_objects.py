@@ -63,6 +63,25 @@ class Objects(OnFile):
             self.assertEqual("has no such node" in done.stderr, is_reported, done.stderr)
         self.assertIn('"m7"', done.stderr)
 
+    def test_a_delay_behind_another_device_is_reported(self):
+        def warnings(*arguments):
+            done = self.run_tool("--force", *arguments)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            return [line for line in self.run_tool("configure", "verify").stderr.splitlines()
+                    if "only the first device" in line]
+
+        self.good("configure", "node", "n7")
+        self.good("--force", "configure", "primitive", "bmc", "stonith:fence_dummy")
+        [line] = warnings("configure", "primitive", "pdu", "stonith:fence_dummy",
+                          "params", "pcmk_host_list=n7", "pcmk_delay_base=9s")
+        self.assertRegex(line, '"pdu".*"n7".*"bmc"')
+        self.assertEqual(warnings("resource", "param", "bmc", "set", "pcmk_host_list", "alpha"), [])
+        self.assertEqual(len(warnings("resource", "param", "bmc", "set", "pcmk_host_list", "n7")), 1)
+        self.assertEqual(warnings("configure", "fencing_topology", "n7:", "pdu", "bmc"), [])
+        self.assertEqual(warnings("resource", "param", "bmc", "set", "pcmk_delay_max", "9s"), [])
+        [line] = warnings("resource", "param", "pdu", "delete", "pcmk_delay_base")
+        self.assertRegex(line, '"bmc".*"n7".*"pdu"')
+
     def test_a_program_changes_objects(self):
         self.good("configure", "filter", "sed s/192.0.2.1/192.0.2.7/", "one")
         self.assertIn("192.0.2.7", self.show("one"))

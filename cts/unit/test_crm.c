@@ -721,7 +721,7 @@ START_TEST(verify_names_options_without_effect)
     static const char *const expected[] = {
         "enabled=false has no effect in an attribute set",
         "requires=quorum has no effect",
-        "unknown option \"pcmk_host_lst\"; did you mean \"pcmk_host_list\"?",
+        "unknown option \"pcmk_host_lst\" has no effect; did you mean \"pcmk_host_list\"?",
         "\"web\": parameter \"config\" has no effect",
         "\"web\": clone-max has no effect, because",
         "\"web\": utilization has no effect while",

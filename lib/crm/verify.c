@@ -20,6 +20,7 @@
 #include "crm/lease_check.h"
 #include "crm/operation.h"
 #include "crm/contradiction_check.h"
+#include "crm/delay_check.h"
 #include "crm/refs.h"
 #include "crm/remote_check.h"
 #include "crm/role_check.h"
@@ -129,21 +130,15 @@ coverage_check(struct verify *verify, const struct mu_config *config)
     }
 }
 
-/* A mistyped name would leave the choice of the survivor to the automatic delay. */
 static void
 delays_check(struct verify *verify, const struct mu_config *config)
 {
     for (uint32_t i = 0; i < config->devices_count; i++) {
         const struct mu_params_context device = {
             .config = config, .resource = config->devices[i], .now_ms = verify->options->now_ms};
-        const char *name = mu_device_find_unknown_delay_target(&verify->arena, &device);
 
-        if (name && is_name_wanted(verify, config->resources[device.resource].id)) {
-            mu_report_warning(verify->report, NULL, NULL,
-                              "fence device \"%.80s\": the delay for \"%.80s\" has no effect, "
-                              "because the cluster has no such node; correct the name in "
-                              "pcmk_delay_base",
-                              config->resources[device.resource].id, name);
+        if (is_name_wanted(verify, config->resources[device.resource].id)) {
+            mu_delay_check(&device, &verify->arena, verify->report);
         }
     }
 }
@@ -507,7 +502,7 @@ unknown_option(struct verify *verify, const char *id,
     const char *nearest = mu_values_nearest(scope, name);
 
     mu_report_warning(verify->report, NULL, id,
-                      "%s: unknown option \"%.80s\"%s", verify->subject, name,
+                      "%s: unknown option \"%.80s\" has no effect%s", verify->subject, name,
                       mu_report_hint(verify->report, nearest));
     mu_report_set_name(verify->report, verify->report->count - 1, name);
 }
