@@ -213,7 +213,7 @@ class FailingFencing(CheckTest):
                        "location home app 100: node2\n")
         self.assertIn("configure or enable a fence device", self.tool("fence", "check").stdout)
         done = self.done("node", "fence", "node2", "--yes")
-        self.assertEqual(done.stdout, 'fencing of node "node2" requested\n')
+        self.assertEqual(done.stdout, 'fencing of node "node2" requested; for the result, run: muster fence history\n')
         self.assertIn("the request stays pending", done.stderr)
         clear = self.lab.wait(lambda: [one["clear"] for one in self.status()["problems"]
                                        if one["what"] == "node2"], "the request is shown")

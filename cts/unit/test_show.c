@@ -254,7 +254,8 @@ START_TEST(what_devices_answered_is_told_before_it_matters)
     problem = find(json_object_get(answer, "problems"), "what", "fencing");
     ck_assert_str_eq(text_of(problem, "node"), "node2");
     ck_assert_str_eq(text_of(problem, "text"),
-                     "node2 cannot currently be fenced: f: login failed");
+                     "node2 cannot currently be fenced: "
+                     "fence device \"f\" failed its last check: login failed");
     json_decref(answer);
 }
 END_TEST
@@ -501,7 +502,7 @@ START_TEST(a_stopped_fence_device_is_a_hazard_and_no_outage)
     ck_assert_uint_eq(stand.down_count + stand.retried_count, 0);
     ck_assert_uint_eq(stand.hazards_count, 1);
     ck_assert_str_eq(stand.hazards[0].message,
-                     "fence device power is not running: no node may run it");
+                     "fence device \"power\" is not running: no node may run it");
     answer = mu_show_status(&sight, &arena);
     ck_assert_str_eq(text_of(answer, "health"), "degraded");
     ck_assert_uint_eq(json_array_size(json_object_get(answer, "down")), 0);
@@ -1318,13 +1319,13 @@ START_TEST(a_node_that_cannot_be_fenced_has_the_failure_of_its_device)
     ((struct mu_config *)(uintptr_t)state.config)->options.fencing_enabled = true;
     ck_assert_str_eq(problem_field("fencing", "text"),
                      "node1 cannot currently be fenced: "
-                     "fence device power is not running on an online node");
+                     "fence device \"power\" is not running on an online node");
     fail_web();
     histories[0].op.resource = "power";
     histories[0].exit_reason = "cannot log in";
     ck_assert_str_eq(
         problem_field("fencing", "text"),
-        "node1 cannot currently be fenced: fence device power has failed: cannot log in");
+        "node1 cannot currently be fenced: fence device \"power\" has failed: cannot log in");
 }
 END_TEST
 
@@ -1630,6 +1631,8 @@ record(const char *resource, const char *operation)
 #define DEVICE(id) "<primitive id='" id "' class='stonith' type='fence_x'/>"
 #define PASSED(id) "{\"device\": \"" id "\"}"
 #define FAILED(id) "{\"device\": \"" id "\", \"text\": \"wrong password\"}"
+#define BAD_PASSWORD \
+    "node2 cannot currently be fenced: fence device \"bad\" failed its last check: wrong password"
 
 static const struct {
     const char *results;
@@ -1642,8 +1645,8 @@ static const struct {
     {FAILED("bad"), false, true, false, "(none)"},
     {FAILED("bad") "," PASSED("pa"), true, true, false, "(none)"},
     {FAILED("bad") "," FAILED("pb"), false, true, false,
-     "node2 cannot currently be fenced: bad: wrong password"},
-    {FAILED("bad"), false, false, false, "node2 cannot currently be fenced: bad: wrong password"},
+     BAD_PASSWORD},
+    {FAILED("bad"), false, false, false, BAD_PASSWORD},
 };
 
 /* The results of a node are discarded when that node leaves. */

@@ -547,8 +547,10 @@ release_resource(struct mu_apply *apply, uint32_t index)
         apply, action->task == MU_TASK_MONITOR ? MU_TRACE_DEBUG : MU_TRACE_INFO,
         MU_TOPIC_RELEASE, &about,
         "initiating %s of resource \"%s\" "
-        "on node \"%s\"",
-        about.op_name, action->op.resource, about.node);
+        "on node \"%s\"%s",
+        about.op_name, action->op.resource, about.node,
+        action->task == MU_TASK_RELOAD_AGENT ? ", to apply changed parameters without a restart"
+                                             : "");
 }
 
 /* The failure itself goes, too, or it would be cleared in every plan to come. */

@@ -48,11 +48,11 @@ device_failure_reason(const struct mu_state *state, const char *device, struct m
                 arena, failure->status == MU_OP_STATUS_TIMEOUT, mu_old_reason_reword_exit(failure));
 
             return mu_show_clean(
-                mu_arena_strdup(arena, mu_text_make(arena, "fence device %s has failed%s%s", device,
-                                                    *reason ? ": " : "", reason)));
+                mu_arena_strdup(arena, mu_text_make(arena, "fence device \"%s\" has failed%s%s",
+                                                    device, *reason ? ": " : "", reason)));
         }
     }
-    return mu_text_make(arena, "fence device %s is not running on an online node", device);
+    return mu_text_make(arena, "fence device \"%s\" is not running on an online node", device);
 }
 
 static const char no_device[] = "no enabled fence device can fence this node";
@@ -79,9 +79,10 @@ unfenceable_reason(const struct mu_state *state, const struct mu_fence_way *ways
             }
             device = state->config->resources[ways[i].device].id;
             is_good = false;
-            lack = ways[i].executor_id == 0
-                       ? mu_text_make(arena, "no node is allowed to run fence device %s", device)
-                       : device_failure_reason(state, device, arena);
+            lack =
+                ways[i].executor_id == 0
+                    ? mu_text_make(arena, "no node is allowed to run fence device \"%s\"", device)
+                    : device_failure_reason(state, device, arena);
         }
         if (is_good && has_device) {
             return NULL;
@@ -132,7 +133,8 @@ device_check_assess(const struct mu_config *config, const struct mu_fence_way *w
         }
         if (mu_field_text(row, "text")) {
             return (struct check_result){
-                CHECK_FAILED, mu_text_make(arena, "%s: %s", device, mu_field_text(row, "text"))};
+                CHECK_FAILED, mu_text_make(arena, "fence device \"%s\" failed its last check: %s",
+                                           device, mu_field_text(row, "text"))};
         }
         result.state = CHECK_PASSED;
     }

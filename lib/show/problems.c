@@ -971,6 +971,9 @@ add_unplaced(struct report *report)
                     : one->nodes_count == 0 ? "stopped:"
                     : one->after && one->after->role != one->role && !one->is_duplicated
                         ? "role change pending:"
+                    : one->nodes_count == 1 && !one->is_failed
+                        ? mu_text_make(report->arena, "still active on %s;",
+                                       report->sight->snapshot->status->nodes[one->nodes[0]].name)
                         : "not in its target state:",
                     one->reason ? one->reason
                                 : "the cluster takes no further action on the resource"),
@@ -1386,7 +1389,7 @@ stand_hazards(const struct report *report, const struct mu_alert_down *devices,
         hazards[stand->hazards_count++] = (struct mu_diagnostic){
             .code = MU_CODE_FENCING,
             .object = mu_text_make(report->arena, "fence device %s", devices[i].resource),
-            .message = mu_text_make(report->arena, "fence device %s is not running: %s",
+            .message = mu_text_make(report->arena, "fence device \"%s\" is not running: %s",
                                     devices[i].resource, devices[i].text)};
     }
     stand->lacks_fence_device =

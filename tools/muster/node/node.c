@@ -522,7 +522,8 @@ mu_muster_node_fence(struct mu_tool *tool, int argc, char **argv)
         return code;
     }
     if (!tool->is_dry_run && !tool->is_json && !tool->is_quiet) {
-        mu_output_format("fencing of node \"%s\" requested\n", argv[0]);
+        mu_output_format("fencing of node \"%s\" requested%s\n", argv[0],
+                         is_awaited ? "" : "; for the result, run: muster fence history");
         (void)fflush(stdout);
     }
     warn_unfenceable(tool, argv[0]);
