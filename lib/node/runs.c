@@ -294,6 +294,14 @@ may_launch_runs(struct mu_core *core, const struct mu_runs *runs)
                                       : mu_remote_work_check_send_window(core, runs->node_id));
 }
 
+/* A cold start cannot tell whether the last batch on its disk was committed. Until a complete view
+ * has stored it, the other nodes can start without it, and assign its tasks again. */
+static bool
+is_table_committed(const struct mu_state *state)
+{
+    return state->is_complete || state->complete_epoch != 0;
+}
+
 void
 mu_runs_start_and_stop(struct mu_core *core, struct mu_runs *runs)
 {
@@ -304,7 +312,7 @@ mu_runs_start_and_stop(struct mu_core *core, struct mu_runs *runs)
     bool may_begin = runs->numbers.count > 0 &&
                      runs->numbers.items[runs->numbers.count - 1] > last_started &&
                      !core->execution.is_fenced && core->state.is_quorate &&
-                     mu_apply_may_complete(&core->state) &&
+                     mu_apply_may_complete(&core->state) && is_table_committed(&core->state) &&
                      !mu_job_context_has_entry(&core->state, MU_JOB_ENTRY_LOST, runs->node_id);
     struct mu_job_prefetch prefetch =
         may_begin ? prefetched_runs_find(core, runs) : (struct mu_job_prefetch){0};
