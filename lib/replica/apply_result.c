@@ -313,8 +313,9 @@ presumption_resolve(struct mu_apply *apply, const struct mu_pending_op *flight,
 }
 
 /* During the command of an update, an agent can be half-installed, and its stop would then fail
- * too. The node was empty, and is probed again after the command. A probe that waited would delay
- * every recovery. Returns 'body', or "not running" in place of a probe's error. */
+ * too. The node was empty, except for what a failed stop has left, and is probed again after the
+ * command. A probe that waited would delay every recovery. Returns 'body', or "not running" in
+ * place of a probe's error. */
 static const struct mu_body_result *
 update_probe_resolve(struct mu_apply *apply, const struct mu_pending_op *flight,
                      const struct mu_body_result *body)
@@ -331,6 +332,7 @@ update_probe_resolve(struct mu_apply *apply, const struct mu_pending_op *flight,
     if (!is_error || !node || flight->task != MU_TASK_MONITOR || flight->op.interval_ms > 0 ||
         flight->expected_rc != MU_RC_NOT_RUNNING ||
         mu_state_level(apply->state) < MU_FEATURE_PROCEDURE ||
+        mu_unproven_find_block(apply->state, node->id, flight->op.resource) ||
         !MU_ANY(run, jobs->runs, jobs->runs_count,
                 run->node_id == node->id && run->life == mu_job_hash_boot_id(node->boot_id) &&
                     mu_update_is_command_job(&jobs->update, run->job))) {
