@@ -450,6 +450,7 @@ mu_sim_remote_begin_fault(struct mu_sim *sim, const struct mu_sim_fault *fault)
         mu_sim_remote_cut(sim, fault->node, kind == FAULT_CUT ? fault->mask : UINT32_MAX,
                           fault->duration_us);
     } else if (kind == FAULT_BREAK) {
+        sim->remotes.machines[fault->node].doubtful_s = DOUBTFUL_S;
         mu_sim_link_break(sim, fault->node);
     } else if (kind == FAULT_CRASH) {
         services_crash(sim, fault->node);

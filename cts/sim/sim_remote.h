@@ -85,7 +85,7 @@ struct mu_sim_machine {
     int64_t stop_us;   /* For scripts: how long a stop takes; 0: as any operation. */
     bool is_stuck;     /* For scripts: every stop fails. */
     uint32_t cut_mask; /* The members that it cannot reach. */
-    /* After a cut, or a failure of its peer: the seconds with frames that show a working link. */
+    /* After a failure of its link or peer: the seconds with frames that show a working link. */
     uint32_t doubtful_s;
     int64_t heard_s;     /* The second of the last frame. */
     uint32_t peer;       /* The member that has sent the last frame. */
