@@ -71,6 +71,7 @@ REGRESSIONS = (
     931029331,  # A failed start has expired where probes are disabled.
     956013147,  # A group and its member have exclusive discovery on different nodes.
     262890,  # The score of a replica replaces an inherited ban.
+    969047950,  # An unmanaged instance beyond clone-max is on an unclean node.
 )
 
 
@@ -172,6 +173,8 @@ class Case:
                     node["score"],
                     self.scores.get(("primitive", instance, name))):
                 continue # The state of the node decides.
+            if node["state"] and not node["possible"] and any(one["kind"] == "unmanaged" for one in node["reasons"]):
+                continue # No score moves an unmanaged instance, and "why" prints none for such a node.
             if node["score"] is not None:
                 total = sum_of(reasons, False)
                 if not adds_up(node["score"], reasons, False):
