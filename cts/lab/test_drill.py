@@ -62,6 +62,24 @@ class Drill(LabTest):
             self.lab.wait(lambda n=node: self.lab.cluster(n).get("tolerates") == count,
                           f"{node} tolerates {count}")
 
+    def test_a_query_that_is_delivered_again_runs_its_task_once(self):
+        task = {"id": "repeated", "resource": "app", "active": False, "validate": True, "provided": []}
+
+        def deliver():
+            self.good("api", "survey", f"name=drill node2 {json.dumps(task)}")
+
+        def count():
+            return int(self.lab.shell("node2", "wc -l </run/count"))
+
+        self.on(["node2"], ": >/run/count; echo 'echo >>/run/count' >/run/validate")
+        deliver()
+        self.lab.wait(count, "the task has started")
+        self.lab.wait(lambda: not self.lab.shell("node2", "pgrep muster-inventor || :"), "the task has ended")
+        deliver()
+        deliver()
+        self.drill()
+        self.assertEqual(count(), 2)
+
     def test_failures_enter_the_tolerance_until_they_are_fixed(self):
         self.assertEqual(self.results(), dict.fromkeys(STANDBYS, "partly tested"))
         self.on(("node2", "node3"), "rm /etc/app.conf")

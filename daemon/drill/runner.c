@@ -27,6 +27,7 @@ struct slot {
     int output_fd; /* A memory file, while 'id' is set. */
     bool has_succeeded;
     bool has_timed_out;
+    uint64_t fetched; /* Orders the slots whose result has been fetched; otherwise 0. */
     struct mu_exec_process process;
     struct mu_loop_timer timer;
 };
@@ -34,6 +35,7 @@ struct slot {
 struct mu_drill_runner {
     const struct mu_exec_config *exec;
     const char *program;
+    uint64_t fetched_count;
     struct slot slots[SLOTS_COUNT];
 };
 
@@ -101,6 +103,7 @@ helper_start(struct slot *slot, const char *program, const json_t *task)
     (void)mu_text_format(slot->id, sizeof(slot->id), "%s", mu_drill_get_text(task, "id"));
     slot->output_fd = output_fd;
     slot->has_timed_out = false;
+    slot->fetched = 0;
     mu_loop_timer_arm(
         &slot->timer,
         mu_instant_after(mu_clock_now(), mu_field_number(task, "timeout_ms") + MARGIN_MS));
@@ -117,13 +120,13 @@ error_reply(const char *problem, const char *cause)
 }
 
 static char *
-helper_result_poll(struct slot *slot)
+helper_result_poll(struct mu_drill_runner *runner, struct slot *slot)
 {
     off_t size;
     char *text;
 
     if (slot->has_timed_out) {
-        slot_release(slot);
+        slot->fetched = ++runner->fetched_count;
         return error_reply("timed out", "a file system or the name service might hang");
     }
     if (slot->process.state != MU_EXEC_PROCESS_IDLE) {
@@ -138,24 +141,29 @@ helper_result_poll(struct slot *slot)
                                                             ? "its output exceeds 120 KiB"
                                                             : "see the log of the node");
     }
-    slot_release(slot);
+    slot->fetched = ++runner->fetched_count;
     return text;
 }
 
-/* A killed client never fetches its result. Returns the slot of such a result, or null. */
+/* Frees the slot of the oldest fetched result, or of one that a killed client will never fetch.
+ * Returns that slot, or null. */
 static struct slot *
 slot_reclaim(struct mu_drill_runner *runner)
 {
     const struct mu_instant limit = mu_instant_after(mu_clock_now(), RESULT_MS - ABANDONED_MS);
+    struct slot *oldest = NULL;
 
     for (struct slot *slot = runner->slots; slot < runner->slots + SLOTS_COUNT; slot++) {
         if (slot->process.state == MU_EXEC_PROCESS_IDLE &&
-            mu_instant_is_due(slot->timer.deadline, limit)) {
-            slot_release(slot);
-            return slot;
+            (slot->fetched != 0 || mu_instant_is_due(slot->timer.deadline, limit)) &&
+            (!oldest || slot->fetched < oldest->fetched)) {
+            oldest = slot;
         }
     }
-    return NULL;
+    if (oldest) {
+        slot_release(oldest);
+    }
+    return oldest;
 }
 
 static char *
@@ -167,7 +175,7 @@ task_handle(struct mu_drill_runner *runner, json_t *task)
 
     for (struct slot *slot = runner->slots; slot < runner->slots + SLOTS_COUNT; slot++) {
         if (slot->id[0] && mu_drill_field_equals(task, "id", slot->id)) {
-            return helper_result_poll(slot);
+            return helper_result_poll(runner, slot);
         }
         if (!slot->id[0] && slot->process.state == MU_EXEC_PROCESS_IDLE) {
             free_slot = slot;
@@ -190,7 +198,7 @@ task_handle(struct mu_drill_runner *runner, json_t *task)
                            host->secrets_folder, "id", (json_int_t)host->node_id));
     error = helper_start(free_slot, runner->program, task);
     return error ? error_reply("cannot run the helper program", strerror(-error))
-                 : helper_result_poll(free_slot);
+                 : helper_result_poll(runner, free_slot);
 }
 
 char *
