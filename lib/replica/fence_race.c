@@ -20,7 +20,7 @@ enum {
 };
 
 static bool
-changes_role(enum mu_task task)
+decides_role(enum mu_task task)
 {
     return task == MU_TASK_START || task == MU_TASK_STOP || task == MU_TASK_PROMOTE ||
            task == MU_TASK_DEMOTE || task == MU_TASK_MIGRATE_TO || task == MU_TASK_MIGRATE_FROM;
@@ -37,7 +37,7 @@ role_at_loss(const struct mu_state *state, const struct mu_state_node *node, con
     const struct mu_pending_op *pending = NULL;
 
     while ((pending = mu_state_next_pending_op(state, node, pending))) {
-        if (changes_role(pending->task) && pending->released_wall_ms < lost_ms &&
+        if (decides_role(pending->task) && pending->released_wall_ms < lost_ms &&
             strcmp(pending->op.resource, resource) == 0) {
             return pending->task == MU_TASK_STOP      ? MU_ROLE_STOPPED
                    : pending->task == MU_TASK_PROMOTE ? MU_ROLE_PROMOTED
