@@ -53,17 +53,22 @@ role_at_loss(const struct mu_state *state, const struct mu_state_node *node, con
                : MU_ROLE_STARTED;
 }
 
-/* The scheduler adds 1 to a priority for the promoted role when it applies priority-fencing-delay.
- * Without the same rule here, the head start could cancel that delay out. */
+/* When the scheduler applies priority-fencing-delay, it counts fence devices, and adds 1 for the
+ * promoted role. Without the same rules here, the head start could cancel that delay out. */
+static bool
+follows_scheduler(const struct mu_state *state)
+{
+    return state->config->options.priority_fencing_delay_ms > 0 &&
+           mu_state_level(state) >= MU_FEATURE_EQUAL_DELAYS;
+}
+
 static int32_t
 priority_of(const struct mu_state *state, uint32_t resource, enum mu_role role)
 {
     const int32_t priority =
         mu_value_score(mu_lookup_meta(state->config, resource, state->wall_ms, "priority"), 0);
 
-    return priority + (priority != 0 && role == MU_ROLE_PROMOTED &&
-                       state->config->options.priority_fencing_delay_ms > 0 &&
-                       mu_state_level(state) >= MU_FEATURE_EQUAL_DELAYS);
+    return priority + (priority != 0 && role == MU_ROLE_PROMOTED && follows_scheduler(state));
 }
 
 struct worth {
@@ -80,19 +85,37 @@ node_worth(const struct mu_state *state, const struct mu_state_node *node, int64
 
     for (uint32_t i = 0; i < state->config->resources_count; i++) {
         const struct mu_config_resource *resource = &state->config->resources[i];
+        const bool is_device = resource->agent_class == MU_AGENT_FENCE;
         enum mu_role role;
 
-        if (resource->kind != MU_RESOURCE_PRIMITIVE || resource->agent_class == MU_AGENT_FENCE ||
-            resource->remote_node != MU_CONFIG_NONE) {
+        if (resource->kind != MU_RESOURCE_PRIMITIVE || resource->remote_node != MU_CONFIG_NONE ||
+            (is_device && !follows_scheduler(state))) {
             continue;
         }
         role = role_at_loss(state, node, resource->id, lost_ms);
         if (role != MU_ROLE_STOPPED) {
             worth.priority += priority_of(state, i, role);
-            worth.count++;
+            worth.count += !is_device;
         }
     }
     return worth;
+}
+
+/* The scheduler also counts the priorities of connections, and adds those of a guest's resources
+ * to its host. It can then favor the node that node_worth() makes wait. */
+static bool
+has_uncounted_priority(const struct mu_state *state)
+{
+    const struct mu_config *config = state->config;
+
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        if (config->resources[i].remote_node != MU_CONFIG_NONE &&
+            (config->nodes[config->resources[i].remote_node].container != MU_CONFIG_NONE ||
+             priority_of(state, i, MU_ROLE_STARTED) != 0)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool
@@ -139,10 +162,8 @@ head_start_ms(const struct mu_state *state, const struct mu_fence_race *race)
     const struct mu_config *config = state->config;
     int64_t ms = 0;
 
-    /* With a delay of the user's, a longer head start could reverse the choice of the survivor. */
     if (mu_state_level(state) < MU_FEATURE_SLOW_DEVICE || race->device.resource == MU_CONFIG_NONE ||
-        race->is_lease || has_agent_delay(race->device) ||
-        config->options.priority_fencing_delay_ms > 0) {
+        race->is_lease) {
         return DELAY_MS_MIN;
     }
     for (uint32_t i = 0; i < config->devices_count; i++) {
@@ -187,17 +208,17 @@ mu_fence_race_read_delay(const struct mu_state *state, const struct mu_state_fen
     return (struct mu_fence_race_delay){ms, ms > 0 && max_ms > 0};
 }
 
-/* Equal delays and equal priorities choose no survivor: both nodes would fence at once. */
+/* Equal delays choose no survivor: both nodes would fence at once. Priorities do not count here,
+ * because a node that the scheduler delays gets no further delay. */
 static bool
-is_decided_by_user(const struct mu_state *state, const struct mu_fence_race *race, bool is_tied,
+is_decided_by_user(const struct mu_state *state, const struct mu_fence_race *race,
                    struct mu_arena *arena)
 {
     return race->base_ms != param_ms(&race->device, "pcmk_delay_base", race->self->name, arena) ||
            (race->base_ms > 0 &&
             (mu_state_level(state) < MU_FEATURE_EQUAL_DELAYS ||
              param_ms(&race->device, "pcmk_delay_max", race->self->name, arena) > 0 ||
-             has_agent_delay(race->device) ||
-             (state->config->options.priority_fencing_delay_ms > 0 && !is_tied)));
+             has_agent_delay(race->device)));
 }
 
 int64_t
@@ -206,15 +227,22 @@ mu_fence_race_delay_ms(const struct mu_state *state, const struct mu_fence_race 
 {
     const struct worth own = node_worth(state, race->self, race->target->since_ms);
     const struct worth other = node_worth(state, race->target, race->target->since_ms);
+    const int64_t priority_delay_ms = state->config->options.priority_fencing_delay_ms;
     const bool is_tied = own.priority == other.priority;
     const bool is_first = !is_tied                   ? own.priority > other.priority
                           : own.count != other.count ? own.count > other.count
                                                      : race->self->id < race->target->id;
 
-    if (is_first || is_decided_by_user(state, race, is_tied, arena)) {
+    if (is_first || is_decided_by_user(state, race, arena)) {
         return 0;
     }
-    return head_start_ms(state, race);
+    /* With a delay of the user's, a longer head start could reverse the choice of the survivor. */
+    if (follows_scheduler(state) && has_uncounted_priority(state)) {
+        return priority_delay_ms / 2 < DELAY_MS_MIN ? priority_delay_ms / 2 : DELAY_MS_MIN;
+    }
+    return has_agent_delay(race->device) || (priority_delay_ms > 0 && !is_tied)
+               ? DELAY_MS_MIN
+               : head_start_ms(state, race);
 }
 
 /* The state that a merge keeps can be that of either node, so to continue would fence either one,
