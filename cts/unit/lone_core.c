@@ -30,6 +30,7 @@ effect_answer(struct mu_lone_core *lone, const struct mu_effect *effect)
                                    .op_result = {.exec_id = effect->exec.exec_id,
                                                  .rc = is_probe ? MU_RC_NOT_RUNNING : MU_RC_OK}};
     } else {
+        lone->queries_count += effect->type == MU_EFFECT_NODE_QUERY;
         return;
     }
     *mu_vec_add(&lone->arena, &lone->events) = answer;

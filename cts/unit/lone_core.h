@@ -19,6 +19,7 @@ struct mu_lone_core {
     uint64_t requests_count;
     unsigned starts_count;
     unsigned stops_count;
+    unsigned queries_count; /* Node queries that it was to answer. */
 };
 
 void mu_lone_core_start(struct mu_lone_core *lone, struct mu_crash_record crashes);

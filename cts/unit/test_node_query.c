@@ -10,6 +10,7 @@
 
 #include "api/node_query.h"
 #include "base/text.h"
+#include "cts/unit/lone_core.h"
 #include "daemon/services/host_facts.h"
 
 static const struct {
@@ -194,6 +195,23 @@ START_TEST(address_of_a_local_bridge_is_omitted)
 }
 END_TEST
 
+/* The ring can deliver both a query and the copy that its sender has sent again. */
+START_TEST(repeated_query_is_answered_once)
+{
+    const struct mu_request query = {.type = MU_REQUEST_NODE_QUERY, .name = "fencing"};
+    struct mu_lone_core lone;
+
+    mu_lone_core_start(&lone, (struct mu_crash_record){0});
+    mu_lone_core_submit(&lone, query);
+    lone.requests_count--;
+    mu_lone_core_submit(&lone, query);
+    ck_assert_uint_eq(lone.queries_count, 1);
+    mu_lone_core_submit(&lone, query);
+    ck_assert_uint_eq(lone.queries_count, 2);
+    mu_lone_core_done(&lone);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -206,6 +224,7 @@ main(void)
     tcase_add_loop_test(tcase, unknown_query_is_denied, 0, sizeof(denied) / sizeof(denied[0]));
     tcase_add_test(tcase, no_row_shadows_another);
     tcase_add_test(tcase, node_name_is_bounded);
+    tcase_add_test(tcase, repeated_query_is_answered_once);
     tcase_add_test(tcase, only_the_named_node_replies);
     tcase_add_loop_test(tcase, address_of_a_local_bridge_is_omitted, 0,
                         sizeof(interfaces) / sizeof(interfaces[0]));

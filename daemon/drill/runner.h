@@ -8,8 +8,8 @@
  * {"running": true}, {"inventory"} or {"error"}.
  *
  * Invariant: no call waits. A helper is killed at its deadline; one that cannot be killed keeps
- * its slot, so that a hung file system cannot accumulate processes. A slow ring delivers a query
- * twice, so a result outlasts its first poll, and a repeated task does not run again. */
+ * its slot, so that a hung file system cannot accumulate processes. A query is repeated after a
+ * membership change, so a result outlasts its first poll, and its task does not run again. */
 
 #include "daemon/exec/exec.h"
 

@@ -582,7 +582,7 @@ node_query_settle(struct mu_core *core, const struct mu_outcome *outcome)
     bool is_answer = outcome->type == MU_OUTCOME_NODE_REPLY;
     struct mu_effect *effect;
 
-    if (!node) {
+    if (!node || (!is_answer && !mu_outbox_admit_query(core, outcome))) {
         return;
     }
     effect = mu_core_add(core, is_answer ? MU_EFFECT_NODE_REPLY : MU_EFFECT_NODE_QUERY);

@@ -463,6 +463,21 @@ mu_outbox_resend(struct mu_core *core, bool is_all)
     }
 }
 
+bool
+mu_outbox_admit_query(struct mu_core *core, const struct mu_outcome *query)
+{
+    struct mu_core_outbox *outbox = &core->outbox;
+
+    if (MU_ANY(seen, outbox->queries, MU_OUTBOX_QUERIES_COUNT,
+               seen->view == core->state.view && seen->incarnation == query->incarnation &&
+                   seen->request == query->request)) {
+        return false;
+    }
+    outbox->queries[outbox->queries_count++ % MU_OUTBOX_QUERIES_COUNT] =
+        (struct mu_outbox_query){core->state.view, query->incarnation, query->request};
+    return true;
+}
+
 void
 mu_outbox_forget_results(struct mu_core *core)
 {

@@ -70,6 +70,15 @@ struct mu_outbox_entry {
     struct mu_ticket_commit ticket;
 };
 
+enum { MU_OUTBOX_QUERIES_COUNT = 64 };
+
+/* A node query that has been delivered. */
+struct mu_outbox_query {
+    uint64_t view;
+    uint64_t incarnation; /* Of the sender. */
+    uint64_t request;
+};
+
 /* Messages sent and received. */
 struct mu_core_outbox {
     uint64_t own_request;     /* Number of the newest request that no client made. */
@@ -84,6 +93,8 @@ struct mu_core_outbox {
     MU_VEC(struct mu_core_join_view) doors; /* Likewise, the newest last. */
     struct mu_arena arena; /* Reset whenever nothing is owed. */
     MU_VEC(struct mu_outbox_entry) entries;
+    struct mu_outbox_query queries[MU_OUTBOX_QUERIES_COUNT]; /* A ring buffer. */
+    size_t queries_count;                                    /* Ever added. */
 };
 
 /* outbox.c: messages out and in. */
@@ -111,6 +122,10 @@ struct mu_outbox_entry *mu_outbox_add(struct mu_core *core, enum mu_msg_type typ
                                       enum mu_lane lane, struct mu_span body);
 /* Sends again what is owed: all of it after a view, or what is overdue. */
 void mu_outbox_resend(struct mu_core *core, bool is_all);
+/* Records the delivery of a node query, and returns whether it is the first in this view. A slow
+ * ring also delivers the copy that its sender has sent again. In another view, the replies to the
+ * first one might not have reached the sender. */
+bool mu_outbox_admit_query(struct mu_core *core, const struct mu_outcome *query);
 /* Forgets results that are owed: the state that asked for them is gone. */
 void mu_outbox_forget_results(struct mu_core *core);
 struct mu_instant mu_outbox_deadline(const struct mu_core *core);

@@ -754,6 +754,7 @@ survey_do(struct mu_apply *apply, const struct mu_body_request *body,
         outcome = mu_apply_add(apply, MU_OUTCOME_NODE_QUERY);
         outcome->request = body->request;
         outcome->node_id = apply->sender_id;
+        outcome->incarnation = apply->sender_incarnation;
         outcome->text = body->name;
         return 0;
     }
