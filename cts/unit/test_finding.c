@@ -10,6 +10,7 @@
 #include "model/cib_status.h"
 #include "sched/sched.h"
 #include "whatif/finding.h"
+#include "whatif/verdict.h"
 #include "whatif/pause_limit.h"
 
 static const char cib[] =
@@ -510,6 +511,49 @@ START_TEST(only_a_delay_that_differs_prevents_a_fence_race)
 }
 END_TEST
 
+/* Reads the example with 'addition' before 'anchor'. */
+static void
+example_extend(const char *anchor, const char *addition)
+{
+    const char *at = strstr(cib, anchor);
+    const char *text = mu_text_make(&arena, "%.*s%s%s", (int)(at - cib), cib, addition, at);
+
+    ck_assert_int_eq(
+        mu_cib_status_read_cib(&arena, (struct mu_span){(const unsigned char *)text, strlen(text)},
+                               0, MU_CONFIG_LENIENT, &snapshot, NULL),
+        0);
+    view = mu_finding_look(&arena, snapshot, mu_sched_plan(&arena, snapshot, 0));
+}
+
+START_TEST(a_delay_of_a_later_device_prevents_no_fence_race)
+{
+    example_extend("</resources>",
+                   "<primitive id='g' class='stonith' type='fence_x'><instance_attributes id='g-i'>"
+                   "<nvpair id='g-l' name='pcmk_host_list' value='a'/>"
+                   "<nvpair id='g-d' name='pcmk_delay_base' value='15s'/>"
+                   "</instance_attributes></primitive>");
+    mu_finding_judge_config(&view, &findings);
+    ck_assert_int_eq(told("pcmk_delay_base", "fence race"), 1);
+}
+END_TEST
+
+START_TEST(no_fencing_is_announced_while_it_is_disabled)
+{
+    struct mu_config config = *snapshot->config;
+    struct mu_snapshot unfenced = *snapshot;
+    struct mu_plan plan = *view.plan;
+    struct mu_plan_node nodes[2] = {plan.nodes_before[0], plan.nodes_before[1]};
+
+    nodes[1].is_unclean = true;
+    plan.nodes_before = nodes;
+    config.options.fencing_enabled = false;
+    unfenced.config = &config;
+    unfenced.is_quorate = true;
+    ck_assert_str_eq(mu_verdict_find_current_fault(&arena, &unfenced, &plan),
+                     "b is unclean, and fencing is disabled");
+}
+END_TEST
+
 START_TEST(there_is_no_fence_race_if_only_one_side_keeps_quorum)
 {
     struct mu_machine_quorum quorum = {0};
@@ -611,6 +655,8 @@ main(void)
     tcase_add_test(tcase, a_ping_timeout_must_exceed_the_interval_of_knet);
     tcase_add_test(tcase, many_remote_nodes_need_higher_kernel_limits);
     tcase_add_test(tcase, a_quorum_device_needs_a_vote_and_ffsplit_an_even_number);
+    tcase_add_test(tcase, a_delay_of_a_later_device_prevents_no_fence_race);
+    tcase_add_test(tcase, no_fencing_is_announced_while_it_is_disabled);
     tcase_add_test(tcase, there_is_no_fence_race_if_only_one_side_keeps_quorum);
     tcase_add_loop_test(tcase, only_a_delay_that_differs_prevents_a_fence_race, 0, 5);
     suite_add_tcase(suite, tcase);

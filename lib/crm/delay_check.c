@@ -1,51 +1,13 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "crm/delay_check.h"
 
-#include "base/array.h"
 #include "model/device.h"
-#include "model/lease.h"
-#include "model/status.h"
 
 static bool
 has_delay(const struct mu_params_context *device, struct mu_arena *scratch, const char *target)
 {
     return mu_device_delay_ms(scratch, device, "pcmk_delay_base", target) > 0 ||
            mu_device_delay_ms(scratch, device, "pcmk_delay_max", target) > 0;
-}
-
-/* Returns the device that is tried first for 'target', or MU_CONFIG_NONE if the configuration does
- * not tell. Levels that select nodes by an attribute depend on the status. */
-static uint32_t
-first_device_find(struct mu_params_context context, struct mu_arena *scratch, const char *target)
-{
-    const struct mu_config *config = context.config;
-    const struct mu_status_node node = {.name = target};
-    const struct mu_config_level *topology;
-    const struct mu_config_level *first = NULL;
-
-    if (MU_ANY(level, config->levels, config->levels_count, level->target_attribute)) {
-        return MU_CONFIG_NONE;
-    }
-    context.node = &node;
-    topology = mu_device_topology_find(&context);
-    context.node = NULL;
-    for (uint32_t i = 0; topology && i < config->levels_count; i++) {
-        const struct mu_config_level *level = &config->levels[i];
-
-        if (mu_device_level_belongs(level, topology) && (!first || level->level < first->level) &&
-            level->devices_count > 0 && mu_device_level_works(scratch, &context, level, target)) {
-            first = level;
-        }
-    }
-    for (uint32_t i = 0; !topology && i < config->devices_count; i++) {
-        context.resource = config->devices[i];
-        if (mu_device_is_enabled(config, context.resource) &&
-            !mu_lease_is_device(config, context.resource) &&
-            mu_device_knows(scratch, &context, target, NULL)) {
-            return context.resource;
-        }
-    }
-    return first ? mu_config_find_resource(config, first->devices[0]) : MU_CONFIG_NONE;
 }
 
 /* The same delay on each of a node's devices is common, and does what the user has meant. */
@@ -63,7 +25,7 @@ order_check(const struct mu_params_context *device, struct mu_arena *scratch,
             !mu_device_knows(scratch, device, target, NULL)) {
             continue;
         }
-        first.resource = first_device_find(*device, scratch, target);
+        first.resource = mu_device_find_first(scratch, *device, target);
         if (first.resource != MU_CONFIG_NONE && !has_delay(&first, scratch, target)) {
             mu_report_warning(report, NULL, NULL,
                               "fence device \"%.80s\": the delay for \"%.80s\" has no effect, "

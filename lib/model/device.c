@@ -9,8 +9,10 @@
 #include "base/value.h"
 #include "model/fence_caps.h"
 #include "model/fence_plugin.h"
+#include "model/lease.h"
 #include "model/names.h"
 #include "model/option.h"
+#include "model/status.h"
 
 /* Some devices take one session at a time, and have others to serve. */
 enum { CHECK_MS_MIN = 60000 };
@@ -555,4 +557,37 @@ mu_device_level_belongs(const struct mu_config_level *level,
     return mu_text_equal_or_null(level->target_pattern, first->target_pattern) &&
            mu_text_equal_or_null(level->target_attribute, first->target_attribute) &&
            mu_text_equal_or_null(level->target_value, first->target_value);
+}
+
+uint32_t
+mu_device_find_first(struct mu_arena *arena, struct mu_params_context context, const char *target)
+{
+    const struct mu_config *config = context.config;
+    const struct mu_status_node node = {.name = target};
+    const struct mu_config_level *topology;
+    const struct mu_config_level *first = NULL;
+
+    if (MU_ANY(level, config->levels, config->levels_count, level->target_attribute)) {
+        return MU_CONFIG_NONE;
+    }
+    context.node = &node;
+    topology = mu_device_topology_find(&context);
+    context.node = NULL;
+    for (uint32_t i = 0; topology && i < config->levels_count; i++) {
+        const struct mu_config_level *level = &config->levels[i];
+
+        if (mu_device_level_belongs(level, topology) && (!first || level->level < first->level) &&
+            level->devices_count > 0 && mu_device_level_works(arena, &context, level, target)) {
+            first = level;
+        }
+    }
+    for (uint32_t i = 0; !topology && i < config->devices_count; i++) {
+        context.resource = config->devices[i];
+        if (mu_device_is_enabled(config, context.resource) &&
+            !mu_lease_is_device(config, context.resource) &&
+            mu_device_knows(arena, &context, target, NULL)) {
+            return context.resource;
+        }
+    }
+    return first ? mu_config_find_resource(config, first->devices[0]) : MU_CONFIG_NONE;
 }

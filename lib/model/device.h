@@ -125,4 +125,9 @@ bool mu_device_level_works(struct mu_arena *arena,
                            const struct mu_config_level *level,
                            const char *target);
 
+/* Returns the device that is tried first for 'target', or MU_CONFIG_NONE if the configuration does
+ * not tell: levels that select nodes by an attribute depend on the status. */
+uint32_t mu_device_find_first(struct mu_arena *arena, struct mu_params_context context,
+                              const char *target);
+
 #endif /* MU_MODEL_DEVICE_H */

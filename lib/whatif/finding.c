@@ -161,7 +161,7 @@ judge_fencing(const struct mu_finding_view *view, struct mu_diagnostics *finding
 
 enum { HEAD_START_S = 15 }; /* The delay that a remedy suggests. */
 
-/* How long the fencing of one node is delayed. */
+/* How long the fencing of one node is delayed. Only the first device that is tried waits. */
 struct fence_delay {
     int64_t ms;
     bool is_random;
@@ -173,17 +173,18 @@ static struct fence_delay
 delay_of(const struct mu_finding_view *view, struct mu_arena *arena, const char *node)
 {
     const struct mu_config *config = view->snapshot->config;
+    struct mu_params_context context = {.config = config, .now_ms = view->snapshot->now_ms};
+    const uint32_t first = mu_device_find_first(arena, context, node);
     struct fence_delay delay = {0};
 
     for (uint32_t i = 0; i < config->resources_count; i++) {
-        const struct mu_params_context context = {
-            .config = config, .resource = i, .now_ms = view->snapshot->now_ms};
         int64_t base_ms;
         int64_t max_ms;
 
+        context.resource = i;
         /* Of two nodes that fence each other by lease, the third voter admits only one. */
-        if (!mu_device_is_enabled(config, i) || mu_lease_is_device(config, i) ||
-            !mu_device_knows(arena, &context, node, NULL)) {
+        if ((first != MU_CONFIG_NONE && i != first) || !mu_device_is_enabled(config, i) ||
+            mu_lease_is_device(config, i) || !mu_device_knows(arena, &context, node, NULL)) {
             continue;
         }
         base_ms = mu_device_delay_ms(arena, &context, "pcmk_delay_base", node);

@@ -29,8 +29,10 @@ mu_verdict_find_current_fault(struct mu_arena *arena, const struct mu_snapshot *
             !(snapshot->status->nodes[i].is_remote &&
               plan->nodes_before[i].unclean_kind == MU_UNCLEAN_UNSEEN &&
               plan->nodes_after[i].is_online)) {
-            return mu_text_make(arena, "%s is still waiting to be fenced",
-                                snapshot->status->nodes[i].name);
+            return mu_text_make(arena, "%s is %s", snapshot->status->nodes[i].name,
+                                snapshot->config->options.fencing_enabled
+                                    ? "still waiting to be fenced"
+                                    : "unclean, and fencing is disabled");
         }
     }
     for (uint32_t i = 0; i < plan->before_count; i++) {
