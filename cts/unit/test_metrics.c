@@ -60,6 +60,7 @@ START_TEST(an_unknown_result_of_a_schedule_has_no_sample)
     mu_metrics_live_add_status(status, &text);
     json_decref(status);
     has("muster_job_tasks{state=\"waiting\"} 0\n");
+    has("muster_job_tasks_unknown 0\n");
     has("muster_schedule_overdue{schedule=\"new\"} 1\n");
     has("muster_schedule_overdue{schedule=\"old\"} 0\n");
     has("muster_schedule_last_run_failed{schedule=\"old\"} 1\n");

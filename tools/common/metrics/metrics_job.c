@@ -62,6 +62,9 @@ mu_metrics_job_add_status(const json_t *status, struct mu_text_buffer *text)
                          mu_field_number(jobs, "running"));
         mu_metric_sample(text, "muster_job_tasks", "state", "waiting",
                          mu_field_number(jobs, "waiting"));
+        mu_metric_gauge(text, "muster_job_tasks_unknown",
+                        "Number of running tasks that are on an unclean node",
+                        mu_field_number(jobs, "unknown"));
     }
     for (size_t k = 0; json_array_size(schedules) > 0 && k < sizeof(gauges) / sizeof(gauges[0]);
          k++) {

@@ -1277,7 +1277,7 @@ mu_muster_status_jobs(const json_t *status, struct mu_text_buffer *text)
 {
     static const char *const names[][2] = {{"lost", "lost in the last 24 hours"},
                                            {"failed", "failed in the last 24 hours"},
-                                           {"unknown", "unknown (on a lost node)"},
+                                           {"unknown", "unknown (on an unclean node)"},
                                            {"running", "running"},
                                            {"waiting", "waiting"}};
     const json_t *jobs = json_object_get(status, "jobs");
