@@ -423,6 +423,7 @@ mu_sim_client_reply(struct mu_sim *sim, uint32_t node,
         request->rejected_epoch = mu_core_get_state(sim->nodes[node].core)->epoch;
     }
     if (effect->error) {
+        request->must_stay_stateless = strstr(effect->text, "must stay stateless") != NULL;
         clients->refused_count++;
         return;
     }

@@ -34,6 +34,7 @@ struct mu_sim_request {
     } state;
     uint64_t ended_ring;     /* Newest ring when it was no longer open. */
     uint64_t rejected_epoch; /* The epoch that rejected it after it was proposed, or 0. */
+    bool must_stay_stateless; /* The operator was given that reason for the refusal. */
 };
 
 struct mu_sim_clients {

@@ -343,10 +343,9 @@ mu_sim_survivor_is_changing(const struct mu_sim *sim)
 static bool
 was_stateless_change_refused(const struct mu_sim *sim)
 {
-    return mu_sim_has(&sim->options, MU_SIM_STATELESS) && sim->survivor.is_forced &&
+    return sim->survivor.is_forced &&
            MU_ANY(request, sim->clients.requests, sim->clients.requests_count,
-                  request->type == MU_REQUEST_CONFIG && request->state == MU_SIM_REQUEST_REFUSED &&
-                      request->version == sim->configs.versions_count);
+                  request->must_stay_stateless && request->version == sim->configs.versions_count);
 }
 
 void
