@@ -208,6 +208,9 @@ START_TEST(repeated_query_is_answered_once)
     ck_assert_uint_eq(lone.queries_count, 1);
     mu_lone_core_submit(&lone, query);
     ck_assert_uint_eq(lone.queries_count, 2);
+    lone.requests_count--;
+    mu_lone_core_submit(&lone, (struct mu_request){.type = MU_REQUEST_NODE_QUERY, .name = ""});
+    ck_assert_uint_eq(lone.queries_count, 3);
     mu_lone_core_done(&lone);
 }
 END_TEST

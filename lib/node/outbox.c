@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/digest.h"
 #include "base/panic.h"
 #include "node/core_private.h"
 #include "replica/difference.h"
@@ -467,14 +468,15 @@ bool
 mu_outbox_admit_query(struct mu_core *core, const struct mu_outcome *query)
 {
     struct mu_core_outbox *outbox = &core->outbox;
+    const uint64_t digest = mu_digest_of(query->text, strlen(query->text)).low;
 
     if (MU_ANY(seen, outbox->queries, MU_OUTBOX_QUERIES_COUNT,
                seen->view == core->state.view && seen->incarnation == query->incarnation &&
-                   seen->request == query->request)) {
+                   seen->request == query->request && seen->digest == digest)) {
         return false;
     }
     outbox->queries[outbox->queries_count++ % MU_OUTBOX_QUERIES_COUNT] =
-        (struct mu_outbox_query){core->state.view, query->incarnation, query->request};
+        (struct mu_outbox_query){core->state.view, query->incarnation, query->request, digest};
     return true;
 }
 

@@ -77,6 +77,7 @@ struct mu_outbox_query {
     uint64_t view;
     uint64_t incarnation; /* Of the sender. */
     uint64_t request;
+    uint64_t digest; /* Of its text: a fallback keeps the number of the query that it replaces. */
 };
 
 /* Messages sent and received. */
