@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "replica/fence_race.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
@@ -26,6 +27,22 @@ decides_role(enum mu_task task)
            task == MU_TASK_DEMOTE || task == MU_TASK_MIGRATE_TO || task == MU_TASK_MIGRATE_FROM;
 }
 
+/* Returns the operation that was changing the resource's role on a node at 'lost_ms', or null. */
+static const struct mu_pending_op *
+change_at_loss(const struct mu_state *state, const struct mu_state_node *node, const char *resource,
+               int64_t lost_ms)
+{
+    const struct mu_pending_op *pending = NULL;
+
+    while ((pending = mu_state_next_pending_op(state, node, pending))) {
+        if (decides_role(pending->task) && pending->released_wall_ms < lost_ms &&
+            strcmp(pending->op.resource, resource) == 0) {
+            return pending;
+        }
+    }
+    return NULL;
+}
+
 /* Returns the role of a resource on a node when the other one was lost, at 'lost_ms'. Only one side
  * learns how an operation ends that was under way then, so it counts as done on both; and only
  * one side knows of later operations, so they do not count. */
@@ -34,15 +51,12 @@ role_at_loss(const struct mu_state *state, const struct mu_state_node *node, con
              int64_t lost_ms)
 {
     const struct mu_state_history *row = mu_evidence_find_last_op(state, node->id, resource);
-    const struct mu_pending_op *pending = NULL;
+    const struct mu_pending_op *pending = change_at_loss(state, node, resource, lost_ms);
 
-    while ((pending = mu_state_next_pending_op(state, node, pending))) {
-        if (decides_role(pending->task) && pending->released_wall_ms < lost_ms &&
-            strcmp(pending->op.resource, resource) == 0) {
-            return pending->task == MU_TASK_STOP      ? MU_ROLE_STOPPED
-                   : pending->task == MU_TASK_PROMOTE ? MU_ROLE_PROMOTED
-                                                      : MU_ROLE_STARTED;
-        }
+    if (pending) {
+        return pending->task == MU_TASK_STOP      ? MU_ROLE_STOPPED
+               : pending->task == MU_TASK_PROMOTE ? MU_ROLE_PROMOTED
+                                                  : MU_ROLE_STARTED;
     }
     if (!row || strcmp(row->op.name, "stop") == 0 ||
         mu_evidence_get_activity(state, row) != MU_HOLD_YES) {
@@ -53,8 +67,8 @@ role_at_loss(const struct mu_state *state, const struct mu_state_node *node, con
                : MU_ROLE_STARTED;
 }
 
-/* When the scheduler applies priority-fencing-delay, it counts fence devices, and adds 1 for the
- * promoted role. Without the same rules here, the head start could cancel that delay out. */
+/* When the scheduler applies priority-fencing-delay, it counts fence devices, omits failed
+ * resources, and adds 1 for the promoted role. The head start must favor the same node. */
 static bool
 follows_scheduler(const struct mu_state *state)
 {
@@ -69,6 +83,26 @@ priority_of(const struct mu_state *state, uint32_t resource, enum mu_role role)
         mu_value_score(mu_lookup_meta(state->config, resource, state->wall_ms, "priority"), 0);
 
     return priority + (priority != 0 && role == MU_ROLE_PROMOTED && follows_scheduler(state));
+}
+
+/* Returns whether the resource had failed on the node at 'lost_ms', and was not yet stopped. Only
+ * one side can tell whether a demotion belongs to the recovery, so both assume it. */
+static bool
+had_failed(const struct mu_state *state, const struct mu_state_node *node, const char *resource,
+           int64_t lost_ms)
+{
+    const struct mu_pending_op *pending = change_at_loss(state, node, resource, lost_ms);
+    const struct mu_state_history *last = mu_evidence_find_last_op(state, node->id, resource);
+    const struct mu_state_history *failure = mu_state_find_history(
+        state, &(struct mu_state_history){
+                   .node_id = node->id, .op.resource = resource, .slot = MU_SLOT_FAILURE});
+
+    if (!last || !failure || failure->changed_ms >= lost_ms ||
+        mu_evidence_is_failure_ignored(state, failure)) {
+        return false;
+    }
+    return pending ? pending->task == MU_TASK_DEMOTE
+                   : failure->call_id >= last->call_id || strcmp(last->op.name, "demote") == 0;
 }
 
 struct worth {
@@ -93,7 +127,8 @@ node_worth(const struct mu_state *state, const struct mu_state_node *node, int64
             continue;
         }
         role = role_at_loss(state, node, resource->id, lost_ms);
-        if (role != MU_ROLE_STOPPED) {
+        if (role != MU_ROLE_STOPPED &&
+            !(follows_scheduler(state) && had_failed(state, node, resource->id, lost_ms))) {
             worth.priority += priority_of(state, i, role);
             worth.count += !is_device;
         }
@@ -232,17 +267,21 @@ mu_fence_race_delay_ms(const struct mu_state *state, const struct mu_fence_race 
     const bool is_first = !is_tied                   ? own.priority > other.priority
                           : own.count != other.count ? own.count > other.count
                                                      : race->self->id < race->target->id;
+    int64_t ms;
 
     if (is_first || is_decided_by_user(state, race, arena)) {
         return 0;
     }
     /* With a delay of the user's, a longer head start could reverse the choice of the survivor. */
-    if (follows_scheduler(state) && has_uncounted_priority(state)) {
-        return priority_delay_ms / 2 < DELAY_MS_MIN ? priority_delay_ms / 2 : DELAY_MS_MIN;
-    }
-    return has_agent_delay(race->device) || (priority_delay_ms > 0 && !is_tied)
-               ? DELAY_MS_MIN
-               : head_start_ms(state, race);
+    ms = has_agent_delay(race->device) ||
+                 (priority_delay_ms > 0 && (!is_tied || has_uncounted_priority(state)))
+             ? DELAY_MS_MIN
+             : head_start_ms(state, race);
+    /* If the scheduler of the other node delays it after all, the two waits must not end together:
+     * either survivor is better than none. */
+    return follows_scheduler(state) && llabs(ms - priority_delay_ms) <= MARGIN_MS
+               ? priority_delay_ms + DELAY_MS_MIN
+               : ms;
 }
 
 /* The state that a merge keeps can be that of either node, so to continue would fence either one,
