@@ -120,6 +120,9 @@ op_pending(struct mu_history *history)
     } else if (op->task == MU_OP_TASK_MIGRATE_TO &&
                history->sched->nodes[history->node].is_unclean) {
         migrate_stop_target(history->sched, resource, op->migrate_target);
+    } else if (op->task == MU_OP_TASK_MIGRATE_FROM && op->migrate_source &&
+               resource->role <= MU_ROLE_STOPPED) {
+        resource->pending_source = mu_state_find_node(history->sched, op->migrate_source);
     }
     if (!resource->pending_task && !op_is_probe(op)) {
         resource->pending_task = op->key.name;

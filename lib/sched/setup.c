@@ -493,6 +493,7 @@ resource_set_flags(struct mu_sched *sched, struct mu_sched_resource *resource)
     resource->migrate_source = MU_STATE_NONE;
     resource->migrate_target = MU_STATE_NONE;
     resource->pending_node = MU_STATE_NONE;
+    resource->pending_source = MU_STATE_NONE;
     resource->starting_on = MU_STATE_NONE;
     resource->lock_node = MU_STATE_NONE;
 }
@@ -1058,7 +1059,8 @@ anonymous_find(struct mu_sched *sched, uint32_t node,
         uint32_t active_node;
 
         if (is_active_anywhere(instance, &active_node)) {
-            if (active_node == node) {
+            /* The two halves of a migration are one instance, whichever is read first. */
+            if (active_node == node || instance->pending_source == node) {
                 found = part_of(instance, config);
                 if (found && found->running_on.count > 0) {
                     /* A second record for the node: one too many. */

@@ -375,6 +375,7 @@ struct mu_sched_resource {
     enum mu_role next_role;
     const char *pending_task;  /* Word for it, or null. */
     uint32_t pending_node;
+    uint32_t pending_source;   /* Of a pending migrate_from, or NONE. */
 
     bool is_managed;
     bool is_blocked;
