@@ -59,7 +59,7 @@ class Minority(LabTest):
 
 
 class ThreeNodes(Minority):
-    def test_a_refused_move_or_restart_names_the_lost_quorum(self):
+    def test_move_restart_and_fence_check_name_the_lost_quorum(self):
         self.lab.fence_mode("fail")
         self.lab.cut("node2")
         self.lab.cut("node3")
@@ -68,6 +68,7 @@ class ThreeNodes(Minority):
             done = self.tool("resource", *words, "--timeout", "2")
             self.assertEqual(done.returncode, 1)
             self.assertIn(f'cannot {words[0]} resource "web": this partition has no quorum', done.stderr)
+        self.assertIn("this partition has no quorum", self.tool("fence", "check").stderr)
 
     def test_a_forced_start_keeps_the_newer_configuration_of_a_returning_node(self):
         self.good("site", "ticket", "grant", "lasting")

@@ -17,6 +17,7 @@
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/output.h"
 #include "tools/common/cli/timespec.h"
+#include "tools/common/client/client.h"
 #include "tools/common/client/live.h"
 #include "tools/common/client/machines.h"
 #include "tools/common/status/muster_status.h"
@@ -178,6 +179,19 @@ print_nodes(struct mu_tool *tool, const json_t *nodes, bool is_brief)
     }
 }
 
+/* Working devices must not suggest that a partition without quorum will use them. */
+static void
+quorum_warn(const struct mu_tool *tool)
+{
+    json_auto_t *status = mu_client_try_status();
+
+    if (json_is_false(json_object_get(json_object_get(status, "cluster"), "quorate"))) {
+        mu_tool_warn(tool, "only the fence devices were checked: this partition has no quorum, so "
+                           "it might not fence lost nodes until quorum returns; see \"muster "
+                           "status\"");
+    }
+}
+
 static int
 devices_check(struct mu_tool *tool, int argc, char **argv)
 {
@@ -197,6 +211,7 @@ devices_check(struct mu_tool *tool, int argc, char **argv)
     if (!mu_tool_answer(tool, json_pack("{s:O}", "nodes", nodes))) {
         print_nodes(tool, nodes, argc == 0 && json_array_size(nodes) > NODES_LISTED_MAX);
     }
+    quorum_warn(tool);
     return code;
 }
 
