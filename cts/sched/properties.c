@@ -360,12 +360,33 @@ finite_size(int32_t score)
     return abs(score) < MU_SCORE_INFINITY ? abs(score) : 0;
 }
 
+/* The promotion score of a cloned group is the plain sum of its members' scores, so INFINITY and a
+ * negative score give a finite one that a location constraint for the role can saturate. */
+static bool
+has_nearly_infinite_promotion(const struct mu_status_node *node)
+{
+    bool has_infinity = false;
+    bool has_negative = false;
+
+    for (uint32_t i = 0; i < node->attributes_count; i++) {
+        int32_t score;
+
+        if (strncmp(node->attributes[i].name, "master-", strlen("master-")) == 0 &&
+            mu_text_parse_score(node->attributes[i].value, &score) == 0) {
+            has_infinity |= score >= MU_SCORE_INFINITY;
+            has_negative |= score < 0 && score > -MU_SCORE_INFINITY;
+        }
+    }
+    return has_infinity && has_negative;
+}
+
 /* A sum that has reached INFINITY stays there, as in Pacemaker, so it depends on its order. */
 static bool
 has_saturating_locations(const struct mu_snapshot *snapshot)
 {
     const struct mu_config *config = snapshot->config;
     int64_t sum = 0;
+    unsigned role_locations = 0;
 
     /* A numeric health attribute is a further location score. */
     for (uint32_t i = 0; i < snapshot->status->nodes_count; i++) {
@@ -381,12 +402,17 @@ has_saturating_locations(const struct mu_snapshot *snapshot)
         }
     }
     for (uint32_t i = 0; i < config->locations_count; i++) {
+        role_locations += config->locations[i].role == MU_ROLE_PROMOTED ||
+                          MU_ANY(rule, config->locations[i].rules, config->locations[i].rules_count,
+                                 rule->role == MU_ROLE_PROMOTED);
         sum += finite_size(config->locations[i].score);
         for (uint32_t k = 0; k < config->locations[i].rules_count; k++) {
             sum += finite_size(config->locations[i].rules[k].score);
         }
     }
-    return sum >= MU_SCORE_INFINITY;
+    return sum >= MU_SCORE_INFINITY ||
+           (role_locations > 1 && MU_ANY(node, snapshot->status->nodes, snapshot->status->nodes_count,
+                                         has_nearly_infinite_promotion(node)));
 }
 
 /* Such a loop can block its own actions, and is then not in the plan. */
