@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text.h"
 #include "sched/action.h"
 #include "sched/assign.h"
@@ -158,6 +159,16 @@ unavailable_ban(struct mu_sched *sched, struct mu_sched_resource *instance)
     }
 }
 
+/* Returns whether the cluster may not stop the member 'at' of a group, or one that stops first. */
+static bool
+is_member_held(const struct mu_sched_resource *group, uint32_t at)
+{
+    const uint32_t count = group->traits->is_unchained ? 1 : group->children_count - at;
+
+    return MU_ANY(member, group->children + at, count,
+                  (*member)->running_on.count > 0 && !(*member)->is_managed);
+}
+
 /* Returns whether the other instances of a cloned group use all places for its member 'at', and
  * one of them is an excess instance that the cluster may not stop. */
 static bool
@@ -170,8 +181,9 @@ is_member_at_limit(const struct mu_sched_resource *instance, uint32_t at)
     for (uint32_t i = 0; i < clone->children_count; i++) {
         const struct mu_sched_resource *other = clone->children[i];
         const struct mu_sched_resource *member = other->children[at];
-        const bool stays = member->running_on.count > 0 &&
-                           (!member->is_managed || (!other->is_removed && member->is_unassigned));
+        const bool stays =
+            member->running_on.count > 0 &&
+            (is_member_held(other, at) || (!other->is_removed && member->is_unassigned));
 
         has_excess |= stays && other->is_removed;
         count += other != instance && (stays || member->assigned != MU_STATE_NONE);
