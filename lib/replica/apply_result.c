@@ -202,12 +202,25 @@ mu_apply_count_failure(struct mu_apply *apply, uint32_t node_id, struct mu_op op
     }
 }
 
+/* An instance that was only presumed to run has not failed if a monitor does not find it. */
+static bool
+refutes_presumption(const struct mu_state *state, const struct mu_state_history *entry)
+{
+    const struct mu_state_history *last =
+        mu_evidence_find_last_op(state, entry->node_id, entry->op.resource);
+
+    return entry->op.interval_ms > 0 && entry->rc == MU_RC_NOT_RUNNING && last &&
+           mu_evidence_is_presumed(state, last) &&
+           mu_state_level(state) >= MU_FEATURE_REFUTED_PRESUMPTION;
+}
+
 static void
 failure_write(struct mu_apply *apply, const struct mu_state_history *entry)
 {
     row_write(apply, *entry, MU_SLOT_FAILURE);
     /* A fail count would still ban the node when a probe has ended the block. */
-    if (!mu_unproven_find_block(apply->state, entry->node_id, entry->op.resource)) {
+    if (!mu_unproven_find_block(apply->state, entry->node_id, entry->op.resource) &&
+        !refutes_presumption(apply->state, entry)) {
         mu_apply_count_failure(apply, entry->node_id, entry->op);
     }
 }

@@ -184,6 +184,8 @@ enum {
     MU_FEATURE_CONDEMNED_MEMBERS = 10,
     /* With multiple-active=stop_only, a mark keeps the resource stopped. */
     MU_FEATURE_STOP_ONLY = 10,
+    /* A monitor that refutes a presumption adds nothing to the fail count. */
+    MU_FEATURE_REFUTED_PRESUMPTION = 10,
     /* Each node reports the progress of "cluster destroy --all"; see tools/setup/destroy_group.h.
      */
     MU_FEATURE_DESTROY_GROUP = 10,
