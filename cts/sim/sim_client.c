@@ -361,6 +361,7 @@ on_clean(struct mu_sim *sim, const struct mu_sim_event *event)
     }
     if (node && is_in_maintenance(sim, node)) {
         if (!is_waiting(sim, MU_REQUEST_CONFIG)) {
+            mu_sim_survivor_drop_refused_changes(sim, node);
             ask_config(sim, node, mu_sim_config_end_maintenance(sim));
         }
         return;

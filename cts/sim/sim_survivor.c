@@ -338,14 +338,17 @@ mu_sim_survivor_is_changing(const struct mu_sim *sim)
     return sim->clients.acked_count < sim->survivor.acked_count;
 }
 
-/* While the peer is off, a stateless resource must stay so. The operator then drops the changes
- * that the survivor has never had. */
-static bool
-was_stateless_change_refused(const struct mu_sim *sim)
+void
+mu_sim_survivor_drop_refused_changes(struct mu_sim *sim, uint32_t node)
 {
-    return sim->survivor.is_forced &&
-           MU_ANY(request, sim->clients.requests, sim->clients.requests_count,
-                  request->must_stay_stateless && request->version == sim->configs.versions_count);
+    const uint32_t version =
+        mu_sim_config_recognise(sim, mu_core_get_state(sim->nodes[node].core)->config_xml);
+
+    if (version > 0 && sim->survivor.is_forced &&
+        MU_ANY(request, sim->clients.requests, sim->clients.requests_count,
+               request->must_stay_stateless && request->version == sim->configs.versions_count)) {
+        sim->configs.wishes = sim->configs.versions[version - 1].wishes;
+    }
 }
 
 void
@@ -381,9 +384,7 @@ mu_sim_survivor_tend(struct mu_sim *sim)
     version = mu_sim_config_recognise(sim, mu_core_get_state(core)->config_xml);
     if (version == 0 || sim->configs.versions[version - 1].wishes.standby == self->node ||
         mu_sim_survivor_is_changing(sim)) {
-        if (version > 0 && was_stateless_change_refused(sim)) {
-            sim->configs.wishes = sim->configs.versions[version - 1].wishes;
-        }
+        mu_sim_survivor_drop_refused_changes(sim, self->node);
         sim->configs.wishes.standby = 0;
         configure(sim, mu_sim_config_end_maintenance(sim));
     }

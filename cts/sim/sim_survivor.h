@@ -93,4 +93,8 @@ bool mu_sim_survivor_is_active(const struct mu_sim *sim);
 /* Returns whether the operator still waits for a change to be acknowledged. */
 bool mu_sim_survivor_is_changing(const struct mu_sim *sim);
 
+/* While the peer is off, a stateless resource must stay so. If the newest version was refused for
+ * that reason, the operator continues from the configuration of the running 'node'. */
+void mu_sim_survivor_drop_refused_changes(struct mu_sim *sim, uint32_t node);
+
 #endif /* MU_SIM_SURVIVOR_H */
