@@ -239,13 +239,23 @@ is_answer_early(const struct mu_core *core, const struct mu_outbox_entry *owed)
            !owed->is_delivered;
 }
 
+/* The job table has every request that was carried out, so its refusal is final. */
+static bool
+is_from_job_table(const struct mu_core *core, const struct mu_outbox_entry *owed)
+{
+    struct mu_errbuf unused;
+
+    return owed->type == MU_MSG_JOBS && mu_apply_may_change(&core->state, "", &unused) == 0;
+}
+
 /* Another change is on its way to disk, and ours comes after it; or there is no quorum
  * here, and those who have it may do what they got before, or have done it. */
 static bool
-is_to_be_repeated(const struct mu_outbox_entry *owed, int error)
+is_to_be_repeated(const struct mu_core *core, const struct mu_outbox_entry *owed, int error)
 {
     return owed->deadline.ms != INT64_MAX && !owed->is_for_now &&
-           (error == -EAGAIN || (error == -EPROTO && owed->is_doubtful));
+           (error == -EAGAIN ||
+            (error == -EPROTO && owed->is_doubtful && !is_from_job_table(core, owed)));
 }
 
 void
@@ -262,7 +272,7 @@ mu_client_answer(struct mu_core *core, const struct mu_outcome *outcome)
         if (outcome->error != 0 && is_answer_early(core, owed)) {
             return;
         }
-        if (is_to_be_repeated(owed, outcome->error)) {
+        if (is_to_be_repeated(core, owed, outcome->error)) {
             if (!owed->obstacle || strcmp(owed->obstacle, outcome->text) != 0) {
                 owed->obstacle =
                     mu_arena_strdup(&core->outbox.arena, outcome->text);
