@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "replica/fence_race.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/array.h"
@@ -262,26 +261,20 @@ mu_fence_race_delay_ms(const struct mu_state *state, const struct mu_fence_race 
 {
     const struct worth own = node_worth(state, race->self, race->target->since_ms);
     const struct worth other = node_worth(state, race->target, race->target->since_ms);
-    const int64_t priority_delay_ms = state->config->options.priority_fencing_delay_ms;
     const bool is_tied = own.priority == other.priority;
     const bool is_first = !is_tied                   ? own.priority > other.priority
                           : own.count != other.count ? own.count > other.count
                                                      : race->self->id < race->target->id;
-    int64_t ms;
 
     if (is_first || is_decided_by_user(state, race, arena)) {
         return 0;
     }
     /* With a delay of the user's, a longer head start could reverse the choice of the survivor. */
-    ms = has_agent_delay(race->device) ||
-                 (priority_delay_ms > 0 && (!is_tied || has_uncounted_priority(state)))
-             ? DELAY_MS_MIN
-             : head_start_ms(state, race);
-    /* If the scheduler of the other node delays it after all, the two waits must not end together:
-     * either survivor is better than none. */
-    return follows_scheduler(state) && llabs(ms - priority_delay_ms) <= MARGIN_MS
-               ? priority_delay_ms + DELAY_MS_MIN
-               : ms;
+    if (has_agent_delay(race->device) || (state->config->options.priority_fencing_delay_ms > 0 &&
+                                          (!is_tied || has_uncounted_priority(state)))) {
+        return DELAY_MS_MIN;
+    }
+    return head_start_ms(state, race);
 }
 
 /* The state that a merge keeps can be that of either node, so to continue would fence either one,
