@@ -135,8 +135,29 @@ node_worth(const struct mu_state *state, const struct mu_state_node *node, int64
     return worth;
 }
 
-/* The scheduler also counts the priorities of connections, and adds those of a guest's resources
- * to its host. It can then favor the node that node_worth() makes wait. */
+/* As in the scheduler, the priorities of a guest's resources count for its host. */
+static struct worth
+host_worth(const struct mu_state *state, const struct mu_state_node *host, int64_t lost_ms)
+{
+    const struct mu_config *config = state->config;
+    struct worth worth = node_worth(state, host, lost_ms);
+
+    for (uint32_t i = 0; follows_scheduler(state) && i < config->nodes_count; i++) {
+        const uint32_t container = config->nodes[i].container;
+        const struct mu_state_node *guest =
+            container == MU_CONFIG_NONE ? NULL
+                                        : mu_state_find_node_by_name(state, config->nodes[i].name);
+
+        if (guest && role_at_loss(state, host, config->resources[container].id, lost_ms) !=
+                         MU_ROLE_STOPPED) {
+            worth.priority += node_worth(state, guest, lost_ms).priority;
+        }
+    }
+    return worth;
+}
+
+/* The scheduler also counts the priorities of connections, and can see a guest in another state
+ * after the split. It can then favor the node that host_worth() makes wait. */
 static bool
 has_uncounted_priority(const struct mu_state *state)
 {
@@ -259,8 +280,8 @@ int64_t
 mu_fence_race_delay_ms(const struct mu_state *state, const struct mu_fence_race *race,
                        struct mu_arena *arena)
 {
-    const struct worth own = node_worth(state, race->self, race->target->since_ms);
-    const struct worth other = node_worth(state, race->target, race->target->since_ms);
+    const struct worth own = host_worth(state, race->self, race->target->since_ms);
+    const struct worth other = host_worth(state, race->target, race->target->since_ms);
     const bool is_tied = own.priority == other.priority;
     const bool is_first = !is_tied                   ? own.priority > other.priority
                           : own.count != other.count ? own.count > other.count
