@@ -52,10 +52,11 @@ role_at_loss(const struct mu_state *state, const struct mu_state_node *node, con
     const struct mu_state_history *row = mu_evidence_find_last_op(state, node->id, resource);
     const struct mu_pending_op *pending = change_at_loss(state, node, resource, lost_ms);
 
+    /* For the scheduler, a resource in a guest runs until its stop has ended. */
     if (pending) {
-        return pending->task == MU_TASK_STOP      ? MU_ROLE_STOPPED
-               : pending->task == MU_TASK_PROMOTE ? MU_ROLE_PROMOTED
-                                                  : MU_ROLE_STARTED;
+        return pending->task == MU_TASK_STOP && !node->is_remote ? MU_ROLE_STOPPED
+               : pending->task == MU_TASK_PROMOTE                ? MU_ROLE_PROMOTED
+                                                                 : MU_ROLE_STARTED;
     }
     if (!row || strcmp(row->op.name, "stop") == 0 ||
         mu_evidence_get_activity(state, row) != MU_HOLD_YES) {
