@@ -10,8 +10,8 @@
 #include "model/cib_status.h"
 #include "sched/sched.h"
 #include "whatif/finding.h"
-#include "whatif/verdict.h"
 #include "whatif/pause_limit.h"
+#include "whatif/verdict.h"
 
 static const char cib[] =
     "<cib><configuration><crm_config>"
@@ -477,6 +477,21 @@ START_TEST(many_remote_nodes_need_higher_kernel_limits)
 }
 END_TEST
 
+/* Reads the example with 'replacement' in place of the first 'original'. */
+static void
+example_edit(const char *original, const char *replacement)
+{
+    const char *at = strstr(cib, original);
+    const char *text =
+        mu_text_make(&arena, "%.*s%s%s", (int)(at - cib), cib, replacement, at + strlen(original));
+
+    ck_assert_int_eq(
+        mu_cib_status_read_cib(&arena, (struct mu_span){(const unsigned char *)text, strlen(text)},
+                               0, MU_CONFIG_LENIENT, &snapshot, NULL),
+        0);
+    view = mu_finding_look(&arena, snapshot, mu_sched_plan(&arena, snapshot, 0));
+}
+
 START_TEST(only_a_delay_that_differs_prevents_a_fence_race)
 {
     static const struct {
@@ -490,17 +505,10 @@ START_TEST(only_a_delay_that_differs_prevents_a_fence_race)
         {"pcmk_delay_base", "a:15s", NULL},
         {"pcmk_delay_max", "10s", NULL},
     };
-    static const char list[] = "value=\"ab a\"/>";
-    const char *at = strstr(cib, list);
-    const char *text = mu_text_make(&arena, "%.*svalue='a b'/><nvpair id='d' name='%s' value='%s'/>%s",
-                                    (int)(at - cib), cib, cases[_i].name, cases[_i].value,
-                                    at + strlen(list));
 
-    ck_assert_int_eq(
-        mu_cib_status_read_cib(&arena, (struct mu_span){(const unsigned char *)text, strlen(text)},
-                               0, MU_CONFIG_LENIENT, &snapshot, NULL),
-        0);
-    view = mu_finding_look(&arena, snapshot, mu_sched_plan(&arena, snapshot, 0));
+    example_edit("value=\"ab a\"/>",
+                 mu_text_make(&arena, "value='a b'/><nvpair id='d' name='%s' value='%s'/>",
+                              cases[_i].name, cases[_i].value));
     mu_finding_judge_config(&view, &findings);
     ck_assert_int_eq(told("pcmk_delay_base", "fence race"), cases[_i].remedy ? 1 : 0);
     for (size_t i = 0; i < findings.count; i++) {
@@ -511,27 +519,13 @@ START_TEST(only_a_delay_that_differs_prevents_a_fence_race)
 }
 END_TEST
 
-/* Reads the example with 'addition' before 'anchor'. */
-static void
-example_extend(const char *anchor, const char *addition)
-{
-    const char *at = strstr(cib, anchor);
-    const char *text = mu_text_make(&arena, "%.*s%s%s", (int)(at - cib), cib, addition, at);
-
-    ck_assert_int_eq(
-        mu_cib_status_read_cib(&arena, (struct mu_span){(const unsigned char *)text, strlen(text)},
-                               0, MU_CONFIG_LENIENT, &snapshot, NULL),
-        0);
-    view = mu_finding_look(&arena, snapshot, mu_sched_plan(&arena, snapshot, 0));
-}
-
 START_TEST(a_delay_of_a_later_device_prevents_no_fence_race)
 {
-    example_extend("</resources>",
-                   "<primitive id='g' class='stonith' type='fence_x'><instance_attributes id='g-i'>"
-                   "<nvpair id='g-l' name='pcmk_host_list' value='a'/>"
-                   "<nvpair id='g-d' name='pcmk_delay_base' value='15s'/>"
-                   "</instance_attributes></primitive>");
+    example_edit("</resources>",
+                 "<primitive id='g' class='stonith' type='fence_x'><instance_attributes id='g-i'>"
+                 "<nvpair id='g-l' name='pcmk_host_list' value='a'/>"
+                 "<nvpair id='g-d' name='pcmk_delay_base' value='15s'/>"
+                 "</instance_attributes></primitive></resources>");
     mu_finding_judge_config(&view, &findings);
     ck_assert_int_eq(told("pcmk_delay_base", "fence race"), 1);
 }
