@@ -38,6 +38,11 @@ class Muster:
         status = self.helper("crm_mon", "--output-as=xml", check=False)
         return sorted(re.findall(r'<node name="(\w+)"[^>]* online="true"', status))
 
+    def banned(self) -> list[str]:
+        """Returns the nodes from which a resource is banned in every role."""
+        status = self.helper("crm_mon", "--output-as=xml")
+        return re.findall(r'<ban [^>]* node="(\w+)"[^>]* promoted-only="false"', status)
+
     def wait_for_members(self) -> None:
         nodes = self.powered()
         self.lab.wait(lambda: self.members() == nodes, f"exactly {nodes} are online", pause_s=1)

@@ -179,11 +179,15 @@ class PostgreSQL(Server):
                 if self.manager.attribute(node, "master-db") == "100"]
 
     def repair(self, node: str, primary: str) -> bool:
-        if not self.lab.files(node, self.LOCK):
+        """The agent locks a former primary, and bans a standby that is ahead of the new primary."""
+        is_banned = node in self.manager.banned()
+        if not is_banned and not self.lab.files(node, self.LOCK):
             return False
         # The cluster retries the start meanwhile, and the agent's stop hangs if the data is missing.
         swap = f"mv {pgsql.DATA} {pgsql.DATA}.old; mv {pgsql.DATA}.new {pgsql.DATA}; rm -r {pgsql.DATA}.old"
-        self.lab.run(node, "sh", "-c", f"{pgsql.COPY} {swap}; rm {self.LOCK}", "copy", primary, ".new")
+        self.lab.run(node, "sh", "-c", f"{pgsql.COPY} {swap}; rm -f {self.LOCK}", "copy", primary, ".new")
+        if is_banned:
+            self.manager.helper("crm_resource", "--clear", "-r", "db", "-N", node)
         return True
 
 
