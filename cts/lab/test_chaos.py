@@ -40,6 +40,9 @@ class Chaos(unittest.TestCase):
     def test_without_a_fence_device(self):
         self.play("--watchdog", "--script", "freeze-node node1 + kill-guard node2 for 5")
 
+    def test_a_split_hides_an_orderly_leave(self):
+        self.play("--watchdog", "--nodes", "2", "--script", "split + restart-corosync node2 for 7")
+
 
 if __name__ == "__main__":
     run_tests()
