@@ -6,7 +6,7 @@ reset of a node is required only by one of these rules:
 
   lease     for the whole outage before the reset, the node reached no majority of voters
   lost      in this boot it dropped out of a Corosync membership that had quorum without it,
-            unless it left in order and no link to a peer was cut
+            unless it left in order and one of the remaining members could hear that
   failed    a fault made it unclean in another way, such as a stop that hangs
 
 A remote node has these rules instead:
@@ -106,15 +106,9 @@ class Oracle:
         if not any(self.has_majority(gaps, node, at - SLACK_S - step * STEP_S)
                    for step in range(steps + 1)):
             return "lease"
-        if not self.has_announced_leave(node) and self.was_lost(node, at):
+        if self.was_lost(node, at):
             return "lost"
         return f"failed ({self.failed[node]})" if node in self.failed else None
-
-    def has_announced_leave(self, node: str) -> bool:
-        """A peer that does not hear the leave must fence the node. A gap with all voters does not
-        count: it can be a fault of the guard alone, and it falls under the rule of the lease."""
-        return node in self.orderly and not any(
-            gap.peers < set(self.weights) and node in {gap.node, *gap.peers} for gap in self.gaps)
 
     def find_remote_rule(self, gaps: list[Gap], node: str, at: float) -> str | None:
         if any(gap.node == node and gap.start < at - OUTAGE_S + 1 and gap.end > at - SLACK_S
@@ -179,8 +173,16 @@ class Oracle:
                 if node in members:
                     was_member = True
                 elif was_member and when > self.begun and (2 * len(members) > count or count == 2):
-                    return True
+                    if node not in self.orderly or all(self.was_cut(node, one, when) for one in members):
+                        return True
+                    was_member = False
         return False
+
+    def was_cut(self, node: str, peer: str, when: float) -> bool:
+        """Whether their link was cut shortly before a membership changed. A gap with all voters
+        does not count, because it can be a fault of the guard alone."""
+        return any(gap.peers < set(self.weights) and gap.start < when
+                   and gap.separates(node, peer, max(gap.start, when - OUTAGE_S)) for gap in self.gaps)
 
     def read_memberships(self, observer: str) -> list[tuple[float, set[str]]]:
         """Return the memberships that Corosync has logged, with monotonic times."""
