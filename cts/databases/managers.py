@@ -38,10 +38,8 @@ class Muster:
         status = self.helper("crm_mon", "--output-as=xml", check=False)
         return sorted(re.findall(r'<node name="(\w+)"[^>]* online="true"', status))
 
-    def banned(self) -> list[str]:
-        """Returns the nodes from which a resource is banned in every role."""
-        status = self.helper("crm_mon", "--output-as=xml")
-        return re.findall(r'<ban [^>]* node="(\w+)"[^>]* promoted-only="false"', status)
+    def is_banned(self, resource: str, node: str) -> bool:
+        return f'<ban id="cli-ban-{resource}-on-{node}"' in self.helper("crm_mon", "--output-as=xml")
 
     def wait_for_members(self) -> None:
         nodes = self.powered()

@@ -9,6 +9,7 @@ import abc
 import os
 
 import pgsql
+from lab import LabError
 from managers import Muster
 from pgsql import ADDRESS
 
@@ -180,8 +181,12 @@ class PostgreSQL(Server):
 
     def repair(self, node: str, primary: str) -> bool:
         """The agent locks a former primary, and bans a standby that is ahead of the new primary."""
-        is_banned = node in self.manager.banned()
-        if not is_banned and not self.lab.files(node, self.LOCK):
+        is_banned = self.manager.is_banned("db", node)
+        if is_banned:
+            if self.lab.run(node, "grep", "-rqs", "My data is newer", "/var/log", check=False).returncode:
+                raise LabError(f"db is banned from {node}, but its agent has not asked for that")
+            print(f"the agent has banned {node}, whose data is ahead of {primary}", flush=True)
+        elif not self.lab.files(node, self.LOCK):
             return False
         # The cluster retries the start meanwhile, and the agent's stop hangs if the data is missing.
         swap = f"mv {pgsql.DATA} {pgsql.DATA}.old; mv {pgsql.DATA}.new {pgsql.DATA}; rm -r {pgsql.DATA}.old"
