@@ -48,6 +48,19 @@ def probed_later(case):
 
 # History
 
+def ignored_probe(case):
+    """A probe has failed with on-fail=ignore. Muster assumes that the resource
+    is active on that node; Pacemaker 2.1.5 assumes that it is stopped."""
+    if any(one.get("on-fail") == "ignore" or
+           (one.get("name"), one.get("value")) == ("on-fail", "ignore")
+           for one in case.cib.iter()):
+        for probe in case.cib.iter("lrm_rsc_op"):
+            if (probe.get("operation"), probe.get("interval")) == ("monitor", "0") \
+                    and probe.get("rc-code") not in ("0", "7", "8"):
+                yield case.edited(setter(**{"rc-code": "0", "op-status": "0"}),
+                                  probe, is_said=True)
+
+
 def expired_promoted(case):
     """A monitor that failed with the news that the resource is promoted, long
     ago: Pacemaker 2.1.5 takes it for promoted, later versions do not."""
@@ -566,7 +579,7 @@ def other_zone(case):
 
 CLASSES = [
     *explained_remote.CLASSES,
-    other_zone, kept_on_joining, probed_later, expired_promoted,
+    other_zone, kept_on_joining, probed_later, ignored_probe, expired_promoted,
     migrated_instance, left_where_it_went, started_only_in_name,
     kept_in_maintenance, member_in_front, role_beside_rule, unique_by_default,
     unique_in_part, promoted_kept, by_trial, unmanaged_in_group,
