@@ -134,8 +134,8 @@ enum {
     MU_FEATURE_DEFERRED_FENCING = 10,
     /* Two nodes that merge during the fence delay do not fence each other. */
     MU_FEATURE_RETURN_IN_DELAY = 10,
-    /* One of two nodes gets a head start if their configured delays are equal, and the head start
-     * counts the promoted role as priority-fencing-delay does. */
+    /* One of two nodes gets a head start if their configured delays are equal, and one count
+     * of the priorities decides both the head start and priority-fencing-delay. */
     MU_FEATURE_EQUAL_DELAYS = 10,
     /* A failed fencing is retried as soon as a fence device has been changed. */
     MU_FEATURE_REPAIRED_DEVICE = 10,

@@ -686,12 +686,18 @@ attempt_begin(struct mu_apply *apply, struct mu_state_fence *fence)
 }
 
 static int64_t
-action_delay_ms(const struct mu_state *state, uint32_t node_id, const struct mu_state_action *action)
+action_delay_ms(const struct mu_state *state, uint32_t node_id, const struct mu_state_action *action,
+                bool is_planned)
 {
-    bool must_wait = action->task != MU_TASK_FENCE_ON &&
-                     mu_fence_request_has_late_unfencing(state, node_id, LATE_MS);
+    int64_t ms = action->fence_delay_ms;
 
-    return must_wait && action->fence_delay_ms < LATE_MS ? LATE_MS : action->fence_delay_ms;
+    if (action->task == MU_TASK_FENCE_ON) {
+        return ms;
+    }
+    if (is_planned) {
+        ms = mu_fence_race_priority_delay_ms(state, mu_state_find_node(state, node_id), ms);
+    }
+    return ms < LATE_MS && mu_fence_request_has_late_unfencing(state, node_id, LATE_MS) ? LATE_MS : ms;
 }
 
 uint64_t
@@ -727,7 +733,7 @@ mu_fence_begin(struct mu_apply *apply, uint32_t target_id,
     fence->target_id = target_id;
     fence->action_index = action_index;
     fence->asked_wall_ms = state->wall_ms;
-    fence->delay_ms = action_delay_ms(state, target_id, action);
+    fence->delay_ms = action_delay_ms(state, target_id, action, action_index != MU_PLAN_NONE);
     fence->action = action->task == MU_TASK_FENCE_OFF  ? "off"
                     : action->task == MU_TASK_FENCE_ON ? "on"
                                                        : "reboot";
@@ -1289,9 +1295,8 @@ split_delay_ms(const struct mu_state *state, const struct mu_state_fence *fence,
                                  .base_ms = base_ms};
     struct steps steps;
 
-    if (mu_state_count_voters(state) != 2 || state->members_count != 1 || !race.target ||
-        !mu_state_is_voter(race.target) || state->members[0].node_id == race.target->id ||
-        !(race.self = mu_state_find_node(state, state->members[0].node_id))) {
+    race.self = mu_fence_race_find_rival(state, race.target);
+    if (!race.self) {
         return 0;
     }
     steps = steps_make(

@@ -52,7 +52,7 @@ role_at_loss(const struct mu_state *state, const struct mu_state_node *node, con
     const struct mu_state_history *row = mu_evidence_find_last_op(state, node->id, resource);
     const struct mu_pending_op *pending = change_at_loss(state, node, resource, lost_ms);
 
-    /* For the scheduler, a resource in a guest runs until its stop has ended. */
+    /* A resource in a guest counts until its stop has ended. */
     if (pending) {
         return pending->task == MU_TASK_STOP && !node->is_remote ? MU_ROLE_STOPPED
                : pending->task == MU_TASK_PROMOTE                ? MU_ROLE_PROMOTED
@@ -67,10 +67,10 @@ role_at_loss(const struct mu_state *state, const struct mu_state_node *node, con
                : MU_ROLE_STARTED;
 }
 
-/* When the scheduler applies priority-fencing-delay, it counts fence devices, omits failed
- * resources, and adds 1 for the promoted role. The head start must favor the same node. */
+/* As in Pacemaker, priority-fencing-delay counts fence devices, omits failed resources, and adds 1
+ * for the promoted role. */
 static bool
-follows_scheduler(const struct mu_state *state)
+has_priority_delay(const struct mu_state *state)
 {
     return state->config->options.priority_fencing_delay_ms > 0 &&
            mu_state_level(state) >= MU_FEATURE_EQUAL_DELAYS;
@@ -82,7 +82,7 @@ priority_of(const struct mu_state *state, uint32_t resource, enum mu_role role)
     const int32_t priority =
         mu_value_score(mu_lookup_meta(state->config, resource, state->wall_ms, "priority"), 0);
 
-    return priority + (priority != 0 && role == MU_ROLE_PROMOTED && follows_scheduler(state));
+    return priority + (priority != 0 && role == MU_ROLE_PROMOTED && has_priority_delay(state));
 }
 
 /* Returns whether the resource had failed on the node at 'lost_ms', and was not yet stopped. Only
@@ -110,27 +110,47 @@ struct worth {
     uint32_t count;
 };
 
-/* Returns what a node ran. Connections do not count: each side records those of the other one as
- * stopped, and takes them over without waiting for the fencing. */
+/* Connections do not count: each side records those of the other one as stopped, and takes them
+ * over without waiting for the fencing. */
+static void
+instance_count(const struct mu_state *state, const struct mu_state_node *node, const char *name,
+               int64_t lost_ms, struct worth *worth)
+{
+    const uint32_t index = mu_state_level(state) >= MU_FEATURE_EQUAL_DELAYS
+                               ? mu_state_find_primitive(state->config, name)
+                               : mu_config_find_primitive(state->config, name);
+    bool is_device;
+    enum mu_role role;
+
+    if (index == MU_CONFIG_NONE || state->config->resources[index].remote_node != MU_CONFIG_NONE) {
+        return;
+    }
+    is_device = state->config->resources[index].agent_class == MU_AGENT_FENCE;
+    role = role_at_loss(state, node, name, lost_ms);
+    if (role != MU_ROLE_STOPPED &&
+        (has_priority_delay(state) ? !had_failed(state, node, name, lost_ms) : !is_device)) {
+        worth->priority += priority_of(state, index, role);
+        worth->count += !is_device;
+    }
+}
+
+/* Returns what a node ran. An instance that is starting can lack a history. */
 static struct worth
 node_worth(const struct mu_state *state, const struct mu_state_node *node, int64_t lost_ms)
 {
+    const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
+    const struct mu_pending_op *pending = NULL;
     struct worth worth = {0};
 
-    for (uint32_t i = 0; i < state->config->resources_count; i++) {
-        const struct mu_config_resource *resource = &state->config->resources[i];
-        const bool is_device = resource->agent_class == MU_AGENT_FENCE;
-        enum mu_role role;
-
-        if (resource->kind != MU_RESOURCE_PRIMITIVE || resource->remote_node != MU_CONFIG_NONE ||
-            (is_device && !follows_scheduler(state))) {
-            continue;
+    for (uint32_t i = 0; i < history->count; i++) {
+        if (history->rows[i].slot == MU_SLOT_LAST) {
+            instance_count(state, node, history->rows[i].op.resource, lost_ms, &worth);
         }
-        role = role_at_loss(state, node, resource->id, lost_ms);
-        if (role != MU_ROLE_STOPPED &&
-            !(follows_scheduler(state) && had_failed(state, node, resource->id, lost_ms))) {
-            worth.priority += priority_of(state, i, role);
-            worth.count += !is_device;
+    }
+    while ((pending = mu_state_next_pending_op(state, node, pending))) {
+        if (!mu_evidence_find_last_op(state, node->id, pending->op.resource) &&
+            change_at_loss(state, node, pending->op.resource, lost_ms) == pending) {
+            instance_count(state, node, pending->op.resource, lost_ms, &worth);
         }
     }
     return worth;
@@ -143,7 +163,7 @@ host_worth(const struct mu_state *state, const struct mu_state_node *host, int64
     const struct mu_config *config = state->config;
     struct worth worth = node_worth(state, host, lost_ms);
 
-    for (uint32_t i = 0; follows_scheduler(state) && i < config->nodes_count; i++) {
+    for (uint32_t i = 0; has_priority_delay(state) && i < config->nodes_count; i++) {
         const uint32_t container = config->nodes[i].container;
         const struct mu_state_node *guest =
             container == MU_CONFIG_NONE ? NULL
@@ -155,23 +175,6 @@ host_worth(const struct mu_state *state, const struct mu_state_node *host, int64
         }
     }
     return worth;
-}
-
-/* The scheduler also counts the priorities of connections, and can see a guest in another state
- * after the split. It can then favor the node that host_worth() makes wait. */
-static bool
-has_uncounted_priority(const struct mu_state *state)
-{
-    const struct mu_config *config = state->config;
-
-    for (uint32_t i = 0; i < config->resources_count; i++) {
-        if (config->resources[i].remote_node != MU_CONFIG_NONE &&
-            (config->nodes[config->resources[i].remote_node].container != MU_CONFIG_NONE ||
-             priority_of(state, i, MU_ROLE_STARTED) != 0)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 static bool
@@ -265,7 +268,7 @@ mu_fence_race_read_delay(const struct mu_state *state, const struct mu_state_fen
 }
 
 /* Equal delays choose no survivor: both nodes would fence at once. Priorities do not count here,
- * because a node that the scheduler delays gets no further delay. */
+ * because a node that waits for priority-fencing-delay gets no further delay. */
 static bool
 is_decided_by_user(const struct mu_state *state, const struct mu_fence_race *race,
                    struct mu_arena *arena)
@@ -283,20 +286,41 @@ mu_fence_race_delay_ms(const struct mu_state *state, const struct mu_fence_race 
 {
     const struct worth own = host_worth(state, race->self, race->target->since_ms);
     const struct worth other = host_worth(state, race->target, race->target->since_ms);
-    const bool is_tied = own.priority == other.priority;
-    const bool is_first = !is_tied                   ? own.priority > other.priority
-                          : own.count != other.count ? own.count > other.count
-                                                     : race->self->id < race->target->id;
+    const bool is_first = own.priority != other.priority ? own.priority > other.priority
+                          : own.count != other.count     ? own.count > other.count
+                                                         : race->self->id < race->target->id;
 
     if (is_first || is_decided_by_user(state, race, arena)) {
         return 0;
     }
     /* With a delay of the user's, a longer head start could reverse the choice of the survivor. */
-    if (has_agent_delay(race->device) || (state->config->options.priority_fencing_delay_ms > 0 &&
-                                          (!is_tied || has_uncounted_priority(state)))) {
-        return DELAY_MS_MIN;
+    return has_agent_delay(race->device) ? DELAY_MS_MIN : head_start_ms(state, race);
+}
+
+const struct mu_state_node *
+mu_fence_race_find_rival(const struct mu_state *state, const struct mu_state_node *target)
+{
+    return mu_state_count_voters(state) == 2 && state->members_count == 1 && target &&
+                   mu_state_is_voter(target) && state->members[0].node_id != target->id
+               ? mu_state_find_node(state, state->members[0].node_id)
+               : NULL;
+}
+
+/* Each side's scheduler sees the cluster after the split, so the two can disagree on the
+ * priorities, with each other and with the head start. Their waits could then end together. */
+int64_t
+mu_fence_race_priority_delay_ms(const struct mu_state *state, const struct mu_state_node *target,
+                                int64_t planned_ms)
+{
+    const struct mu_state_node *self = mu_fence_race_find_rival(state, target);
+
+    if (!self || !state->config || !has_priority_delay(state)) {
+        return planned_ms;
     }
-    return head_start_ms(state, race);
+    return host_worth(state, self, target->since_ms).priority <
+                   host_worth(state, target, target->since_ms).priority
+               ? state->config->options.priority_fencing_delay_ms
+               : 0;
 }
 
 /* The state that a merge keeps can be that of either node, so to continue would fence either one,

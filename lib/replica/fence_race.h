@@ -4,8 +4,9 @@
 
 /* Decides which of two nodes fences first in a split, in which both have quorum.
  *
- * Invariant: both nodes remember the same state, so they agree on which of them waits. Configured
- * delays that differ replace this one on both sides, because the two could cancel out. */
+ * Invariant: both nodes remember the same state, so they agree on which of them waits, for the head
+ * start as for priority-fencing-delay. Configured delays that differ replace the head start on both
+ * sides, because the two could cancel out. */
 
 #include "model/params.h"
 #include "replica/state.h"
@@ -36,6 +37,15 @@ void mu_fence_race_measure(struct mu_state *state, const struct mu_state_fence *
 /* Returns whether 'fence' is to be cancelled if its target returns and has kept quorum. */
 bool mu_fence_race_may_end_in_merge(const struct mu_state *state,
                                     const struct mu_state_fence *fence, struct mu_arena *arena);
+
+/* Returns the only member if it and 'target', which can be null, are the two voters; else null. */
+const struct mu_state_node *mu_fence_race_find_rival(const struct mu_state *state,
+                                                     const struct mu_state_node *target);
+
+/* Returns the priority-fencing-delay before 'target' is fenced. Except in a split of two nodes,
+ * that is the scheduler's 'planned_ms'. */
+int64_t mu_fence_race_priority_delay_ms(const struct mu_state *state,
+                                        const struct mu_state_node *target, int64_t planned_ms);
 
 /* Returns how long 'self' waits beyond 'base_ms' before it fences 'target'. */
 int64_t mu_fence_race_delay_ms(const struct mu_state *state, const struct mu_fence_race *race,

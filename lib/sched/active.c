@@ -121,8 +121,7 @@ mu_active_add(struct mu_sched *sched, struct mu_sched_resource *resource, uint32
     }
 }
 
-/* The fencing priority must agree with the head start of a two-node cluster, which counts a
- * running promotion as done. */
+/* Only one side of a split learns how a running promotion ends, so both count it as done. */
 void
 mu_active_promote(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node)
 {
