@@ -19,7 +19,7 @@
  *                locked RSC NODE              stopped as the node was shut
  *                                             down, and waits for it
  *                probed                       so is everything else
- *                op RSC NODE NAME SECONDS RC|late EXPECTED [SECONDS_AGO]
+ *                op RSC NODE NAME SECONDS RC|late|pending EXPECTED [SECONDS_AGO]
  *                fails, with the same words   likewise, kept as its failure
  *                with ATTRIBUTE=VALUE...      what the entry before says more;
  *                             op-digest is that of the parameters of today
@@ -77,6 +77,7 @@ struct op {
     int expected;
     int ago_s;
     bool is_late;    /* It gave no answer in time. */
+    bool is_pending;
     bool is_failure; /* Kept apart from what happens later. */
     bool is_locked;
     bool is_unrecorded;
@@ -280,6 +281,7 @@ history_line(struct scenario *scenario, char **words, int count)
 
         op->interval_s = atoi(words[4]);
         op->is_late = strcmp(words[5], "late") == 0;
+        op->is_pending = strcmp(words[5], "pending") == 0;
         op->rc = op->is_late ? 1 : atoi(words[5]);
         op->expected = atoi(words[6]);
         op->ago_s = count > 7 ? atoi(words[7]) : 0;
@@ -526,7 +528,9 @@ resource_write(const struct scenario *scenario, struct mu_text_buffer *xml,
                 "on_node='%s'%s/>",
                 other->rsc, slot, other->rsc, other->name,
                 other->interval_s * 1000, other->name, ++*call_id, other->rc,
-                other->is_late ? MU_OP_STATUS_TIMEOUT : MU_OP_STATUS_DONE,
+                other->is_late      ? MU_OP_STATUS_TIMEOUT
+                : other->is_pending ? MU_OP_STATUS_PENDING
+                                    : MU_OP_STATUS_DONE,
                 other->interval_s * 1000, NOW_S - other->ago_s,
                 other->expected, op->node, other->more);
         }

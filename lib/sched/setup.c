@@ -1059,9 +1059,11 @@ anonymous_find(struct mu_sched *sched, uint32_t node,
         uint32_t active_node;
 
         if (is_active_anywhere(instance, &active_node)) {
+            struct mu_sched_resource *part = part_of(instance, config);
+
             /* The two halves of a migration are one instance, whichever is read first. */
-            if (active_node == node || instance->pending_source == node) {
-                found = part_of(instance, config);
+            if (active_node == node || (part && part->pending_source == node)) {
+                found = part;
                 if (found && found->running_on.count > 0) {
                     /* A second record for the node: one too many. */
                     found = NULL;
