@@ -234,6 +234,18 @@ class Cluster(LabTest):
         self.lab.fence_mode("ok")
         self.wait_active("one", others)
 
+    def test_a_move_reports_that_it_waits_for_a_failing_fencing(self):
+        self.configure(service("one") + "location one-home one 10: node3\n")
+        self.wait_active("one", ["node3"])
+        self.lab.fence_mode("fail")
+        self.lab.isolate("node3")
+        self.lab.wait(lambda: len(self.lab.events("power-refused")) > 1, "fencing is tried again")
+        moved = self.lab.muster("node1", "--timeout", "12", "resource", "move", "one", "node2",
+                                "--stay", "--wait", check=False)
+        self.assertIn('fencing of node "node3", which has failed', moved.stderr)
+        self.lab.fence_mode("ok")
+        self.wait_active("one", ["node2"])
+
     def test_a_failed_stop_is_named_as_the_cause_of_the_fencing(self):
         self.configure("primitive one ocf:lab:Service params stop_s=3000 op stop timeout=1s\n"
                        "location one-home one 10: node3\n")

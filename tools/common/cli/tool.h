@@ -73,6 +73,8 @@ struct mu_tool {
     bool is_continuing;  /* Its next revision belongs to the one that it has just made. */
     bool is_partial;     /* Set when ACLs hide a part of the cluster's CIB. */
     bool is_status_hidden; /* Set when that part includes status that a plan needs. */
+    bool has_announced_wait;    /* A command can wait often; see mu_live_announce_wait(). */
+    bool has_warned_of_fencing; /* That function has reported a failing fencing. */
     struct mu_tool_past *past; /* --at; see tool_past.h. Null: the present. */
     int64_t timeout_ms;  /* --timeout; -1: not given. */
     int64_t started_ms;  /* When the command began, by the wall clock. */

@@ -195,8 +195,9 @@ mu_live_time_left_ms(const struct mu_tool *tool, int64_t default_ms)
     return spent_ms < tool->timeout_ms ? tool->timeout_ms - spent_ms : 0;
 }
 
-const char *
-mu_live_describe_wait(struct mu_arena *arena, const json_t *status)
+/* Returns a fencing or else a resource operation that is pending in 'status', or null. */
+static const char *
+wait_describe(struct mu_arena *arena, const json_t *status)
 {
     mu_field_foreach(one, status, "fencing") {
         const char *target = mu_field_text(one, "target");
@@ -214,18 +215,39 @@ mu_live_describe_wait(struct mu_arena *arena, const json_t *status)
     return NULL;
 }
 
+/* Such a fencing is retried without end, so the wait might need the user. */
+static void
+failing_fencing_warn(struct mu_tool *tool, const json_t *status)
+{
+    mu_field_foreach(one, status, "fencing") {
+        const char *target = mu_field_text(one, "target");
+
+        if (!tool->has_warned_of_fencing && target && mu_field_text(one, "reason") &&
+            mu_status_cause_find_fencing(status, target) == one) {
+            tool->has_warned_of_fencing = tool->has_announced_wait = true;
+            mu_tool_warn(tool,
+                         "the cluster is waiting for the fencing of node \"%s\", which has failed "
+                         "and is being retried: %s; see \"muster status\"",
+                         target, mu_field_text(one, "reason"));
+        }
+    }
+}
+
 void
 mu_live_announce_wait(struct mu_tool *tool, const json_t *status, const char *otherwise)
 {
-    static bool is_announced; /* A command can wait often. */
     const char *awaited;
 
-    if (is_announced || tool->is_peer || tool->is_quiet || tool->is_json) {
+    if (tool->is_peer || tool->is_quiet || tool->is_json) {
         return;
     }
-    awaited = mu_live_describe_wait(&tool->arena, status);
-    is_announced = awaited || otherwise;
-    if (is_announced) {
+    failing_fencing_warn(tool, status);
+    if (tool->has_announced_wait) {
+        return;
+    }
+    awaited = wait_describe(&tool->arena, status);
+    tool->has_announced_wait = awaited || otherwise;
+    if (tool->has_announced_wait) {
         mu_tool_say(tool, "waiting for the cluster to finish %s; see \"muster status\"",
                     awaited ? awaited : otherwise);
     }

@@ -57,11 +57,9 @@ int64_t mu_live_time_left_ms(const struct mu_tool *tool, int64_t default_ms);
 /* A command that has waited this long reports what it is waiting for. */
 enum { MU_LIVE_SILENCE_MS = 5000 };
 
-/* Returns a fencing or else a resource operation that is pending in 'status', or null. */
-const char *mu_live_describe_wait(struct mu_arena *arena, const json_t *status);
-
 /* Prints what the cluster is waiting for, once per command. If 'status' does not show that, it
- * prints 'otherwise', unless that is null. Pacemaker's commands print nothing. */
+ * prints 'otherwise', unless that is null. It also warns once if a fencing is failing.
+ * Pacemaker's commands print nothing. */
 void mu_live_announce_wait(struct mu_tool *tool, const json_t *status, const char *otherwise);
 
 /* Judges a status while mu_live_wait() waits: true when it is enough. */
