@@ -611,6 +611,17 @@ START_TEST(the_heading_names_the_services_that_do_not_serve)
 }
 END_TEST
 
+START_TEST(the_heading_names_the_resources_that_are_not_monitored)
+{
+    json_auto_t *status = parse("{'health': 'healthy', 'resources': [{'id': 'web'},"
+                                " {'id': 'db:0', 'monitored': false},"
+                                " {'id': 'db:1', 'monitored': false}]}");
+    const char *piece = strstr(heading_of(status), "not monitored: ");
+
+    ck_assert_pstr_eq(piece, "not monitored: db");
+}
+END_TEST
+
 int
 main(void)
 {
@@ -649,6 +660,7 @@ main(void)
     tcase_add_loop_test(tcase, only_a_member_that_serves_counts_as_started, 0, 4);
     tcase_add_loop_test(tcase, an_action_that_is_only_planned_has_no_age, 0, 2);
     tcase_add_test(tcase, the_heading_names_the_services_that_do_not_serve);
+    tcase_add_test(tcase, the_heading_names_the_resources_that_are_not_monitored);
     suite_add_tcase(suite, tcase);
     runner = srunner_create(suite);
     srunner_run_all(runner, CK_NORMAL);

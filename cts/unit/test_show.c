@@ -1720,6 +1720,44 @@ scheduled_status(void)
     return mu_show_status(&sight, &arena);
 }
 
+#define MONITOR(attributes) "<op id='op' name='monitor' " attributes "/>"
+
+static const struct {
+    const char *ops;
+    const char *last;
+    bool is_flagged;
+} monitor_cases[] = {
+    {"", "start", true},
+    {"", "stop", false},
+    {MONITOR("interval='10s'"), "start", false},
+    {MONITOR("interval='0'"), "start", true},
+    {MONITOR("interval='10s' enabled='false'"), "start", true},
+    {MONITOR("interval='10s' role='Stopped'"), "start", true},
+    {MONITOR("interval='10s' role='Unpromoted'"), "start", false},
+    {MONITOR("interval='10s'"), "promote", true},
+    {MONITOR("interval='10s' role='Promoted'"), "promote", false},
+};
+
+START_TEST(an_active_resource_without_a_monitor_for_its_role_is_flagged)
+{
+    json_auto_t *answer = NULL;
+    const json_t *entry;
+
+    configure(mu_text_make(&arena,
+                           "<clone id='c'>" META("m", PAIR("promotable", "true"))
+                           "<primitive id='a' class='ocf' provider='heartbeat' type='Dummy'>"
+                           "<operations>%s</operations></primitive></clone>",
+                           monitor_cases[_i].ops),
+              NO_FENCING "<constraints/>");
+    record("a", monitor_cases[_i].last);
+    answer = scheduled_status();
+    entry = find(json_object_get(answer, "resources"), "id", "a:0");
+    ck_assert_ptr_nonnull(entry);
+    ck_assert_int_eq(json_is_false(json_object_get(entry, "monitored")),
+                     monitor_cases[_i].is_flagged);
+}
+END_TEST
+
 START_TEST(an_instance_beyond_clone_max_is_shown_until_it_has_stopped)
 {
 #define ONE_COPY META("m", PAIR("clone-max", "1") PAIR("globally-unique", "true"))
@@ -1880,6 +1918,32 @@ START_TEST(since_is_the_time_of_the_state_that_is_shown)
 }
 END_TEST
 
+START_TEST(a_service_is_unknown_on_a_node_that_rejoined_during_its_fencing)
+{
+    struct mu_state_fence fence = {.target_id = 1,
+                                   .state = MU_FENCE_CANCELLED,
+                                   .due_ms = _i ? 5000 : 0,
+                                   .ended_wall_ms = 1,
+                                   .action = "reboot",
+                                   .device = "",
+                                   .cause = "",
+                                   .cause_resource = "",
+                                   .reason = ""};
+    json_auto_t *answer = NULL;
+
+    place("web", NULL, 0, 0, NULL);
+    nodes[0].state = MU_NODE_STATE_PENDING;
+    status_nodes[0].join = MU_JOIN_PENDING;
+    state.fences = &fence;
+    state.fences_count = 1;
+    answer = mu_show_status(&sight, &arena);
+    ck_assert_str_eq(text_of(find(json_object_get(answer, "resources"), "id", "web"), "state"),
+                     _i ? "unknown" : "started");
+    ck_assert_str_eq(text_of(find(json_object_get(answer, "unserved"), "id", "web"), "state"),
+                     _i ? "unknown" : "(none)");
+}
+END_TEST
+
 START_TEST(a_service_is_unserved_even_during_its_recovery)
 {
     static const char *const states[] = {"(none)", "pending", "unknown", "down", "unknown"};
@@ -1957,6 +2021,10 @@ add_recovery_tests(TCase *tcase)
 {
     tcase_add_loop_test(tcase, lost_quorum_does_not_revive_a_recovered_failure, 0, 2);
     tcase_add_loop_test(tcase, a_fencing_shows_its_delay_until_it_has_passed, 0, 2);
+    tcase_add_loop_test(tcase, a_service_is_unknown_on_a_node_that_rejoined_during_its_fencing, 0,
+                        2);
+    tcase_add_loop_test(tcase, an_active_resource_without_a_monitor_for_its_role_is_flagged, 0,
+                        sizeof(monitor_cases) / sizeof(monitor_cases[0]));
     tcase_add_loop_test(tcase, a_service_is_unserved_even_during_its_recovery, 0, 5);
     tcase_add_loop_test(tcase, since_is_the_time_of_the_state_that_is_shown, 0, 4);
     tcase_add_loop_test(tcase, a_resource_does_not_serve_while_it_starts_or_stops, 0, 3);

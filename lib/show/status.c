@@ -12,9 +12,11 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "model/monitor.h"
 #include "model/names.h"
 #include "model/params.h"
 #include "replica/evidence.h"
+#include "replica/fence.h"
 #include "replica/remotes.h"
 #include "show/hazard.h"
 #include "show/health.h"
@@ -514,6 +516,17 @@ parent_name(const struct build *build, const struct mu_tree_item *item)
     return item->parent ? item->parent->name : NULL;
 }
 
+/* Fence devices have checks of their own, and a user cannot add a monitor to an implied resource. */
+static bool
+is_unmonitored(const struct mu_config *config, const struct mu_tree_item *item)
+{
+    const struct mu_config_resource *resource =
+        item->index == MU_CONFIG_NONE ? NULL : &config->resources[item->index];
+
+    return resource && item->role > MU_ROLE_STOPPED && !resource->is_implied &&
+           resource->agent_class != MU_AGENT_FENCE && !mu_monitor_is_configured(resource, item->role);
+}
+
 static json_t *
 instance_json(const struct build *build, const struct mu_tree_item *item)
 {
@@ -548,6 +561,9 @@ instance_json(const struct build *build, const struct mu_tree_item *item)
         item->reason, "state", state_word(item->role, item->is_failed, item->is_unknown));
     if (mu_health_is_in_transition(item)) {
         (void)json_object_set_new(entry, "serving", json_false());
+    }
+    if (is_unmonitored(build->sight->snapshot->config, item)) {
+        (void)json_object_set_new(entry, "monitored", json_false());
     }
     if (replica) {
         (void)json_object_set_new(entry, "replication", mu_show_replication(replica, build->arena));
@@ -755,16 +771,32 @@ place_cmp(const void *a, const void *b)
     return *x < *y ? -1 : *x > *y;
 }
 
+/* A node that rejoins during its fencing reports nothing while the device might still act. It can
+ * have stopped its resources in the meantime, for lack of quorum. */
+static bool
+is_on_rejoined_node(const struct mu_status_context *context, const struct mu_tree_item *item)
+{
+    const struct mu_status_node *place =
+        item->nodes_count == 1 ? &context->snapshot->status->nodes[item->nodes[0]] : NULL;
+    const struct mu_state_node *node = place && !place->is_remote && place->join == MU_JOIN_PENDING
+                                           ? mu_state_find_node_by_name(context->state, place->name)
+                                           : NULL;
+
+    return node && mu_fence_late_ms(context->state, node->id) > 0;
+}
+
 /* Their nodes might have lost power. This is no outage yet, and the node's problem covers it. */
 static void
-held_mark_unknown(const struct mu_tree *tree)
+held_mark_unknown(const struct mu_status_context *context, const struct mu_tree *tree)
 {
     for (uint32_t i = 0; i < tree->instances_count; i++) {
         struct mu_tree_item *one = tree->instances[i];
 
         if (one->is_held || one->is_unseen) {
             one->is_unknown = true;
-            one->reason = one->reason ? one->reason : "its node is not connected";
+            one->reason = is_on_rejoined_node(context, one) ? "its node is rejoining"
+                          : one->reason                     ? one->reason
+                                                            : "its node is not connected";
         }
     }
 }
@@ -819,6 +851,7 @@ mu_show_status(const struct mu_status_context *sight, struct mu_arena *scratch)
                 one->next = NULL;
                 one->reason = one->is_disabled ? one->reason : "its node is unreachable";
             }
+            one->is_held |= is_on_rejoined_node(sight, one);
             if (is_waiting(sight)) {
                 one->is_unknown = true;
                 one->reason = one->is_disabled ? one->reason : "the cluster has not started";
@@ -831,7 +864,7 @@ mu_show_status(const struct mu_status_context *sight, struct mu_arena *scratch)
     problems = mu_show_problems(sight, &build.tree, &is_degraded, scratch);
     lists = mu_health_list_resources(sight, &build.tree, scratch);
     build.down = lists.down;
-    held_mark_unknown(&build.tree);
+    held_mark_unknown(sight, &build.tree);
     if (sight->snapshot && sight->plan->suspension) {
         unprobed_mark_unknown(&build.tree);
     }

@@ -177,6 +177,25 @@ add_piece(const struct page *page, unsigned *column, const char *piece)
     *column += length;
 }
 
+/* Returns "not monitored: db, web", or null. The status cannot tell whether those still run. */
+static const char *
+unmonitored_describe(const json_t *status, struct mu_arena *arena)
+{
+    MU_VEC(const char *) names = {0};
+
+    mu_field_foreach(one, status, "resources") {
+        if (json_is_false(json_object_get(one, "monitored"))) {
+            const char *id = mu_field_text_or(one, "id", "?");
+
+            *mu_vec_add(arena, &names) = mu_arena_strndup(arena, id, strcspn(id, ":"));
+        }
+    }
+    return names.count > 0 ? mu_text_make(arena, "not monitored: %s",
+                                          mu_name_ranges_format(arena, names.items, names.count,
+                                                                UNSERVED_LENGTH))
+                           : NULL;
+}
+
 static void
 write_header(const struct page *page)
 {
@@ -202,6 +221,7 @@ write_header(const struct page *page)
     struct mu_arena *arena = page->text->arena;
     const char *device = mu_muster_status_device(page->status, arena);
     const char *unserved = mu_muster_status_unserved(page->whole, arena);
+    const char *unmonitored = unmonitored_describe(page->whole, arena);
     unsigned column;
 
     mu_text_buffer_add(page->text, "cluster %s  ", name ? name : "(unnamed)");
@@ -246,6 +266,9 @@ write_header(const struct page *page)
     }
     if (json_is_false(json_object_get(cluster, "fencing_enabled"))) {
         add_piece(page, &column, "fencing disabled");
+    }
+    if (unmonitored) {
+        add_piece(page, &column, unmonitored);
     }
     if (mu_field_is_true(cluster, "maintenance")) {
         add_piece(page, &column, "MAINTENANCE: nothing is managed");

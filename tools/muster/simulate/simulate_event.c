@@ -11,7 +11,7 @@
 #include "load/level.h"
 #include "cib/cib_pin.h"
 #include "model/inactive.h"
-#include "sched/sched.h"
+#include "model/monitor.h"
 #include "sched/sched.h"
 #include "tools/common/agent/agents.h"
 #include "tools/common/cli/diagnostic.h"
@@ -435,18 +435,6 @@ place_find(struct mu_simulation *simulation, const char *word,
     return MU_TOOL_OK;
 }
 
-/* The connection to a remote node is monitored by the daemon itself. */
-static bool
-is_monitored(const struct mu_config_resource *resource)
-{
-    for (uint32_t i = 0; i < resource->ops_count; i++) {
-        if (resource->ops[i].interval_ms > 0 && !resource->ops[i].is_off) {
-            return true;
-        }
-    }
-    return resource->remote_node != MU_CONFIG_NONE;
-}
-
 static int
 fail_happen(struct mu_simulation *simulation, char **words, int count)
 {
@@ -469,7 +457,8 @@ fail_happen(struct mu_simulation *simulation, char **words, int count)
                                 "%s start\"",
                                 words[1], words[1]);
         }
-        simulation->is_unmonitored = !is_monitored(failing);
+        simulation->is_unmonitored =
+            place.placement && !mu_monitor_is_configured(failing, place.placement->role);
         simulation->snapshot = mu_inject_resource_failed(
             &tool->arena, simulation->snapshot, place.node, place.history,
             false);
