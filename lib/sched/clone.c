@@ -159,20 +159,29 @@ unavailable_ban(struct mu_sched *sched, struct mu_sched_resource *instance)
     }
 }
 
-/* Returns whether the cluster may not stop the member 'at' of a group, or one that stops first. */
+/* No operation runs on a node that has not finished joining. */
 static bool
-is_member_held(const struct mu_sched_resource *group, uint32_t at)
+is_unstoppable(const struct mu_sched *sched, const struct mu_sched_resource *member)
+{
+    return MU_ANY(node, member->running_on.items, member->running_on.count,
+                  !member->is_managed ||
+                      (sched->nodes[*node].is_pending && mu_state_is_well(&sched->nodes[*node])));
+}
+
+/* Returns whether the cluster cannot stop the member 'at' of a group, or one that stops first. */
+static bool
+is_member_held(const struct mu_sched *sched, const struct mu_sched_resource *group, uint32_t at)
 {
     const uint32_t count = group->traits->is_unchained ? 1 : group->children_count - at;
 
-    return MU_ANY(member, group->children + at, count,
-                  (*member)->running_on.count > 0 && !(*member)->is_managed);
+    return MU_ANY(member, group->children + at, count, is_unstoppable(sched, *member));
 }
 
 /* Returns whether the other instances of a cloned group use all places for its member 'at', and
  * one of them is an excess instance that the cluster may not stop. */
 static bool
-is_member_at_limit(const struct mu_sched_resource *instance, uint32_t at)
+is_member_at_limit(const struct mu_sched *sched, const struct mu_sched_resource *instance,
+                   uint32_t at)
 {
     const struct mu_sched_resource *clone = instance->parent;
     bool has_excess = false;
@@ -183,7 +192,7 @@ is_member_at_limit(const struct mu_sched_resource *instance, uint32_t at)
         const struct mu_sched_resource *member = other->children[at];
         const bool stays =
             member->running_on.count > 0 &&
-            (is_member_held(other, at) || (!other->is_removed && member->is_unassigned));
+            (is_member_held(sched, other, at) || (!other->is_removed && member->is_unassigned));
 
         has_excess |= stays && other->is_removed;
         count += other != instance && (stays || member->assigned != MU_STATE_NONE);
@@ -203,7 +212,8 @@ excess_members_ban(struct mu_sched *sched, struct mu_sched_resource *instance)
         return;
     }
     for (uint32_t i = 0; i < instance->children_count; i++) {
-        if (instance->children[i]->running_on.count == 0 && is_member_at_limit(instance, i)) {
+        if (instance->children[i]->running_on.count == 0 &&
+            is_member_at_limit(sched, instance, i)) {
             mu_score_give(sched, instance->children[i], MU_STATE_NONE, -MU_SCORE_INFINITY, &enough);
         }
     }
