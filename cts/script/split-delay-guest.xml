@@ -17,8 +17,15 @@
         <nvpair id="vm1-remote-node" name="remote-node" value="guest1"/>
       </meta_attributes>
     </primitive>
-    <primitive id="web" class="ocf" provider="sim" type="Work"/>
+    <primitive id="web" class="ocf" provider="sim" type="Work">
+      <meta_attributes id="web-meta">
+        <nvpair id="web-prio" name="priority" value="5"/>
+      </meta_attributes>
+    </primitive>
     <primitive id="s0" class="ocf" provider="sim" type="Work">
+      <operations>
+        <op id="s0-stop" name="stop" interval="0" timeout="200s"/>
+      </operations>
       <meta_attributes id="s0-meta">
         <nvpair id="s0-prio" name="priority" value="100"/>
       </meta_attributes>

@@ -18,8 +18,8 @@ is_op(const struct mu_state_history *row, const char *op_name)
     return strcmp(row->op.name, op_name) == 0;
 }
 
-bool
-mu_evidence_is_failure_ignored(const struct mu_state *state, const struct mu_state_history *row)
+enum mu_on_fail
+mu_evidence_get_on_fail(const struct mu_state *state, const struct mu_state_history *row)
 {
     struct mu_params_context context = {
         .config = state->config,
@@ -29,13 +29,19 @@ mu_evidence_is_failure_ignored(const struct mu_state *state, const struct mu_sta
     struct mu_arena arena;
 
     if (context.resource == MU_CONFIG_NONE || row->status == MU_OP_STATUS_NOT_INSTALLED) {
-        return false;
+        return MU_ON_FAIL_DEFAULT;
     }
     mu_arena_init(&arena, PARAMS_SIZE_MAX);
     context.node = mu_state_node_status(state, row->node_id, &arena);
     mu_params_resolve_values(&arena, &context, row->op.name, row->op.interval_ms, &params);
     mu_arena_done(&arena);
-    return params.on_fail == MU_ON_FAIL_IGNORE;
+    return params.on_fail;
+}
+
+bool
+mu_evidence_is_failure_ignored(const struct mu_state *state, const struct mu_state_history *row)
+{
+    return mu_evidence_get_on_fail(state, row) == MU_ON_FAIL_IGNORE;
 }
 
 static bool

@@ -30,6 +30,10 @@ bool mu_evidence_may_be_promoted(const struct mu_state *state, const struct mu_s
  * as the newest operation, and may still block its resource. */
 bool mu_evidence_is_failure(const struct mu_state_history *row);
 
+/* Returns the on-fail setting that applies to a failure in a row of any slot. */
+enum mu_on_fail mu_evidence_get_on_fail(const struct mu_state *state,
+                                        const struct mu_state_history *row);
+
 /* Returns whether on-fail=ignore applies to a failure in a row of any slot. */
 bool mu_evidence_is_failure_ignored(const struct mu_state *state,
                                     const struct mu_state_history *row);

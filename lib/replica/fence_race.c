@@ -52,11 +52,10 @@ role_at_loss(const struct mu_state *state, const struct mu_state_node *node, con
     const struct mu_state_history *row = mu_evidence_find_last_op(state, node->id, resource);
     const struct mu_pending_op *pending = change_at_loss(state, node, resource, lost_ms);
 
-    /* A resource in a guest counts until its stop has ended. */
     if (pending) {
-        return pending->task == MU_TASK_STOP && !node->is_remote ? MU_ROLE_STOPPED
-               : pending->task == MU_TASK_PROMOTE                ? MU_ROLE_PROMOTED
-                                                                 : MU_ROLE_STARTED;
+        return pending->task == MU_TASK_STOP      ? MU_ROLE_STOPPED
+               : pending->task == MU_TASK_PROMOTE ? MU_ROLE_PROMOTED
+                                                  : MU_ROLE_STARTED;
     }
     if (!row || strcmp(row->op.name, "stop") == 0 ||
         mu_evidence_get_activity(state, row) != MU_HOLD_YES) {
@@ -85,7 +84,7 @@ priority_of(const struct mu_state *state, uint32_t resource, enum mu_role role)
     return priority + (priority != 0 && role == MU_ROLE_PROMOTED && has_priority_delay(state));
 }
 
-/* Returns whether the resource had failed on the node at 'lost_ms', and was not yet stopped. Only
+/* Returns whether the resource had failed on the node at 'lost_ms', and was not yet recovered. Only
  * one side can tell whether a demotion belongs to the recovery, so both assume it. */
 static bool
 had_failed(const struct mu_state *state, const struct mu_state_node *node, const char *resource,
@@ -96,13 +95,17 @@ had_failed(const struct mu_state *state, const struct mu_state_node *node, const
     const struct mu_state_history *failure = mu_state_find_history(
         state, &(struct mu_state_history){
                    .node_id = node->id, .op.resource = resource, .slot = MU_SLOT_FAILURE});
+    enum mu_on_fail on_fail;
 
-    if (!last || !failure || failure->changed_ms >= lost_ms ||
-        mu_evidence_is_failure_ignored(state, failure)) {
+    if (!last || !failure || failure->changed_ms >= lost_ms) {
         return false;
     }
-    return pending ? pending->task == MU_TASK_DEMOTE
-                   : failure->call_id >= last->call_id || strcmp(last->op.name, "demote") == 0;
+    on_fail = mu_evidence_get_on_fail(state, failure);
+    if (!pending && failure->call_id >= last->call_id) {
+        return on_fail != MU_ON_FAIL_IGNORE;
+    }
+    return (pending ? pending->task == MU_TASK_DEMOTE : strcmp(last->op.name, "demote") == 0) &&
+           on_fail != MU_ON_FAIL_IGNORE && on_fail != MU_ON_FAIL_DEMOTE;
 }
 
 struct worth {
