@@ -234,7 +234,7 @@ class Cluster(LabTest):
         self.lab.fence_mode("ok")
         self.wait_active("one", others)
 
-    def test_a_move_reports_that_it_waits_for_a_failing_fencing(self):
+    def test_a_move_and_a_device_check_report_a_failing_fencing(self):
         self.configure(service("one") + "location one-home one 10: node3\n")
         self.wait_active("one", ["node3"])
         self.lab.fence_mode("fail")
@@ -243,6 +243,8 @@ class Cluster(LabTest):
         moved = self.lab.muster("node1", "--timeout", "12", "resource", "move", "one", "node2",
                                 "--stay", "--wait", check=False)
         self.assertIn('fencing of node "node3", which has failed', moved.stderr)
+        checked = self.lab.muster("node1", "fence", "check", "node3", check=False)
+        self.assertIn('fencing of node "node3" is failing', checked.stderr)
         self.lab.fence_mode("ok")
         self.wait_active("one", ["node2"])
 

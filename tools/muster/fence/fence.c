@@ -22,6 +22,7 @@
 #include "tools/common/client/machines.h"
 #include "tools/common/status/muster_status.h"
 #include "tools/common/status/self_fencing_text.h"
+#include "tools/common/status/status_cause.h"
 #include "tools/muster/commands.h"
 #include "whatif/leases.h"
 
@@ -179,12 +180,25 @@ print_nodes(struct mu_tool *tool, const json_t *nodes, bool is_brief)
     }
 }
 
-/* Working devices must not suggest that a partition without quorum will use them. */
+/* Working devices must not suggest that a partition without quorum will use them, or that a device
+ * that answers can also power a node off. */
 static void
-quorum_warn(const struct mu_tool *tool)
+status_warn(const struct mu_tool *tool, const json_t *nodes)
 {
     json_auto_t *status = mu_client_try_status();
 
+    mu_field_foreach_in(node, nodes)
+    {
+        const char *name = mu_field_text_or(node, "node", "");
+        const char *error = mu_field_text(mu_status_cause_find_fencing(status, name), "reason");
+
+        if (error && mu_field_is_true(node, "can_be_fenced")) {
+            mu_tool_warn(tool,
+                         "the check powers nothing off, and the actual fencing of node \"%s\" is "
+                         "failing: %s; see \"muster status\"",
+                         name, error);
+        }
+    }
     if (json_is_false(json_object_get(json_object_get(status, "cluster"), "quorate"))) {
         mu_tool_warn(tool, "only the fence devices were checked: this partition has no quorum, so "
                            "it might not fence lost nodes until quorum returns; see \"muster "
@@ -211,7 +225,7 @@ devices_check(struct mu_tool *tool, int argc, char **argv)
     if (!mu_tool_answer(tool, json_pack("{s:O}", "nodes", nodes))) {
         print_nodes(tool, nodes, argc == 0 && json_array_size(nodes) > NODES_LISTED_MAX);
     }
-    quorum_warn(tool);
+    status_warn(tool, nodes);
     return code;
 }
 
@@ -305,7 +319,8 @@ mu_muster_fence_history(struct mu_tool *tool, int argc, char **argv)
             print_history_entry(row);
         }
         if (json_array_size(rows) == 0) {
-            mu_output_line("No fencing operations are recorded.");
+            mu_output_line("No fencing operations since the cluster started; for earlier ones, run "
+                           "\"muster history\".");
         }
     }
     return MU_TOOL_OK;
