@@ -119,6 +119,8 @@ class Cli(LabTest):
                          "state=/proc/none/a", "--wait")
         self.assertRegex(done.stderr, r'warning: resource "a" on node "node\d": start failed')
         self.assertNotIn("failed", self.done("resource", "stop", "a", "--wait").stderr)
+        self.assertIn('resource "a" is not running', self.done("resource", "start", "a", "--wait").stderr)
+        self.good("resource", "stop", "a", "--wait")
         self.good("resource", "cleanup", "a", "--wait")
         done = self.tool("job", "submit", "--wait", "--", "sh", "-c", "exit 3")
         self.assertEqual(done.returncode, 3)

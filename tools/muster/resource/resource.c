@@ -265,6 +265,23 @@ change_resources(struct mu_cib_edit *edit, void *context)
     return change->kind == CHANGE_ROLE ? warn_of_delay(edit, change) : MU_TOOL_OK;
 }
 
+/* An idle cluster can have given up on a resource, even before this command. */
+static void
+warn_of_stopped(struct mu_tool *tool, const struct resource_change *change)
+{
+    json_auto_t *status = mu_client_try_status();
+
+    for (size_t i = 0; i < change->ids_count; i++) {
+        const char *id = change->ids[i];
+        const char *reason = mu_live_reason(status, id);
+
+        if (reason && !*mu_live_places(tool, status, id)) {
+            mu_tool_warn(tool, "resource \"%s\" is not running: %s; run \"muster why %s\"", id,
+                         reason, id);
+        }
+    }
+}
+
 int
 mu_muster_resource_role(struct mu_tool *tool, int argc, char **argv)
 {
@@ -273,8 +290,13 @@ mu_muster_resource_role(struct mu_tool *tool, int argc, char **argv)
                                          (const char *const *)(uintptr_t)argv,
                                      .ids_count = (size_t)argc,
                                      .role = tool->datum};
+    int code = mu_cib_edit_run(tool, change_resources, &change);
 
-    return mu_cib_edit_run(tool, change_resources, &change);
+    if (!code && tool->is_waiting && !tool->is_dry_run && !tool->file && !tool->draft &&
+        !mu_text_equal_or_null(change.role, "Stopped")) {
+        warn_of_stopped(tool, &change);
+    }
+    return code;
 }
 
 int
