@@ -1300,7 +1300,7 @@ START_TEST(a_failed_stop_with_a_failing_device_has_remedies_that_work)
     ck_assert_ptr_nonnull(strstr(problem_field("node1", "clear"), "power it off first"));
     ck_assert_str_eq(problem_field("fencing", "next"),
                      "attempt 3 follows automatically within a minute (see muster-recovery(7)); "
-                     "to correct the device and retry at once, run: muster resource param power "
+                     "change it, which retries at once: muster resource param power "
                      "set NAME VALUE");
     ck_assert_str_eq(problem_field("fencing", "clear"), "(none)");
     fence.due_ms = state.time_ms + 900000;

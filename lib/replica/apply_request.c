@@ -403,9 +403,9 @@ cleanup_answer(const struct mu_state *state, const char *name, bool is_changed,
         if ((!*name || strcmp(name, node->name) == 0) && node->state == MU_NODE_STATE_UNCLEAN &&
             mu_state_level(state) >= MU_FEATURE_RULES_0_3) {
             mu_errbuf_set(err,
-                          "%s, except that the history of what might still run on node \"%s\" "
-                          "is kept until that node is fenced",
-                          is_changed ? "failures cleared" : "nothing to clean up", node->name);
+                          "%s; resources might still be running on an unclean node, so the "
+                          "history of node \"%s\" is kept until that node is fenced",
+                          is_changed ? "failures cleared" : "nothing was cleared", node->name);
             return 0;
         }
     }

@@ -89,13 +89,14 @@ mu_rule_check_named_running(struct mu_review *review)
 
     if (running.first) {
         const bool is_one = strcmp(running.first, running.names) == 0;
-        const char *message = mu_text_make(review->arena, "resource \"%s\"%s running",
-                                           running.first, is_one ? " is" : " and others are");
+        const char *message =
+            is_one ? mu_text_make(review->arena, "resource \"%s\" is running", running.first)
+                   : mu_text_make(review->arena, "resources %s are running", running.names);
 
         mu_rule_report(review, running.first, message)->remedies.advice = mu_text_make(
             review->arena,
-            "run \"muster resource stop %s\" first, or use --force to stop %s automatically",
-            running.first, is_one ? "it" : "them");
+            "run \"muster resource stop %s\" first%s, or use --force to stop %s automatically",
+            running.first, is_one ? "" : " and stop the others too", is_one ? "it" : "them");
     }
 }
 

@@ -863,12 +863,11 @@ mu_colocate_warn_of_conflicts(struct mu_sched *sched)
             (dependent == primary) != (one->score > 0)) {
             mu_explain_warn(
                 sched, mu_text_make(sched->arena,
-                                    "resources \"%s\" and \"%s\" are placed on %s in spite of \"%s\", "
-                                    "because colocations conflict; correct that constraint or those "
-                                    "that contradict it",
-                                    one->dependent->id, one->primary->id,
-                                    dependent == primary ? "the same node" : "different nodes",
-                                    one->id));
+                                    "mandatory colocations conflict, so colocation \"%s\" is "
+                                    "ignored: resources \"%s\" and \"%s\" are placed on %s; "
+                                    "correct the colocations of these resources",
+                                    one->id, one->dependent->id, one->primary->id,
+                                    dependent == primary ? "the same node" : "different nodes"));
             return;
         }
     }

@@ -286,9 +286,9 @@ mu_converge_restrain(struct mu_sched *sched, const struct mu_restraints *restrai
                            "restarted endlessly, so it is left as it is; correct its constraints",
                            id)
             : mu_text_make(sched->arena,
-                           "resource \"%s\" has no stable placement: it would be restarted "
-                           "endlessly, so it gets a stickiness of %d; set resource-stickiness, or "
-                           "correct its constraints",
+                           "resource \"%s\" would be moved and restarted endlessly, so the cluster "
+                           "holds it in place with a stickiness of %d; correct its constraints, or "
+                           "set resource-stickiness yourself",
                            id, STICKINESS);
     mu_explain_warn(sched, sched->oscillation);
 }

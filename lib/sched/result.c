@@ -384,8 +384,8 @@ loop_warn(struct mu_sched *sched, const struct mu_loop_rest *rest,
     }
     *mu_vec_add(sched->arena, &sched->warnings) = mu_text_make(
         sched->arena,
-        "order constraints form a loop%s: to break it, \"%s\" no longer waits "
-        "for \"%s\"; change one of the constraints",
+        "order constraints form a loop%s, so the cluster runs \"%s\" without waiting "
+        "for \"%s\"; remove the loop (the order of a group's members counts too)",
         through, action_label(sched, weakest->then),
         action_label(sched, weakest->first));
 }

@@ -710,8 +710,8 @@ fencing_next(const struct report *report, const struct mu_state_fence *fence, bo
                             mu_show_node(report->sight->state, fence->target_id));
     }
     return mu_text_make(report->arena,
-                        "%s (see muster-recovery(7)); to correct the device and retry at once, run: "
-                        "muster resource param %s set NAME VALUE",
+                        "%s (see muster-recovery(7)); if a device parameter is wrong, change it, "
+                        "which retries at once: muster resource param %s set NAME VALUE",
                         attempt, fence->device);
 }
 

@@ -282,8 +282,8 @@ mu_show_remote_diagnose_node(const struct mu_status_context *context,
         is_stopped = node->remote.cause == MU_LINK_CAUSE_NONE && !mu_state_is_left_alone(node);
         problem.message =
             is_stopped
-                ? "the cluster has stopped the connection, and the node's resources are left in place"
-                : "the connection was lost, and the node's resources are left in place";
+                ? "the cluster has stopped the connection; the node's resources might still be running"
+                : "the connection was lost; the node's resources might still be running";
         problem.detail =
             is_paused    ? "the cluster keeps trying to connect"
             : is_stopped ? mu_text_make(arena,

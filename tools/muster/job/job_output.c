@@ -113,8 +113,8 @@ emit_omission_notice(struct reader *reader, int64_t size)
     emit_output(reader, digits);
     if (!reader->is_truncated) {
         mu_tool_warn(reader->tool,
-                     "the output is truncated: a node keeps only its beginning and its end; submit "
-                     "jobs with so much output with --output FILE");
+                     "the output is truncated: only its beginning and its end are kept; to keep "
+                     "all of a large output, submit the job with --output FILE");
     }
     reader->is_truncated = true;
 }

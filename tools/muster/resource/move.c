@@ -439,9 +439,11 @@ judge(struct mu_cib_edit *edit, struct place *place)
         return mu_diagnostic_refuse(
             tool,
             mu_text_make(&tool->arena,
-                         "resource \"%s\" would move back to %s after the move%s%s; use "
-                         "--stay to keep it on %s, or --for 2h to keep it there temporarily",
-                         place->resource, back, why ? ": " : "", why ? why : "", place->node),
+                         "resource \"%s\" was not moved, because it would move back to %s "
+                         "afterwards%s%s%s; use --stay to keep it on %s, or --for 2h to keep it "
+                         "there temporarily",
+                         place->resource, back, why ? " (" : "", why ? why : "", why ? ")" : "",
+                         place->node),
             true);
     }
     return MU_TOOL_OK;
