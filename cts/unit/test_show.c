@@ -1300,7 +1300,8 @@ START_TEST(a_failed_stop_with_a_failing_device_has_remedies_that_work)
     ck_assert_ptr_nonnull(strstr(problem_field("node1", "clear"), "power it off first"));
     ck_assert_str_eq(problem_field("fencing", "next"),
                      "attempt 3 follows automatically within a minute (see muster-recovery(7)); "
-                     "change it, which retries at once: muster resource param power "
+                     "if a device parameter is wrong, change it, which retries at once: "
+                     "muster resource param power "
                      "set NAME VALUE");
     ck_assert_str_eq(problem_field("fencing", "clear"), "(none)");
     fence.due_ms = state.time_ms + 900000;

@@ -1295,7 +1295,7 @@ split_delay_ms(const struct mu_state *state, const struct mu_state_fence *fence,
                                  .base_ms = base_ms};
     struct steps steps;
 
-    race.self = mu_fence_race_find_rival(state, race.target);
+    race.self = mu_fence_race_find_counterpart(state, race.target);
     if (!race.self) {
         return 0;
     }

@@ -301,7 +301,7 @@ mu_fence_race_delay_ms(const struct mu_state *state, const struct mu_fence_race 
 }
 
 const struct mu_state_node *
-mu_fence_race_find_rival(const struct mu_state *state, const struct mu_state_node *target)
+mu_fence_race_find_counterpart(const struct mu_state *state, const struct mu_state_node *target)
 {
     return mu_state_count_voters(state) == 2 && state->members_count == 1 && target &&
                    mu_state_is_voter(target) && state->members[0].node_id != target->id
@@ -315,7 +315,7 @@ int64_t
 mu_fence_race_priority_delay_ms(const struct mu_state *state, const struct mu_state_node *target,
                                 int64_t planned_ms)
 {
-    const struct mu_state_node *self = mu_fence_race_find_rival(state, target);
+    const struct mu_state_node *self = mu_fence_race_find_counterpart(state, target);
 
     if (!self || !state->config || !has_priority_delay(state)) {
         return planned_ms;

@@ -39,8 +39,8 @@ bool mu_fence_race_may_end_in_merge(const struct mu_state *state,
                                     const struct mu_state_fence *fence, struct mu_arena *arena);
 
 /* Returns the only member if it and 'target', which can be null, are the two voters; else null. */
-const struct mu_state_node *mu_fence_race_find_rival(const struct mu_state *state,
-                                                     const struct mu_state_node *target);
+const struct mu_state_node *mu_fence_race_find_counterpart(const struct mu_state *state,
+                                                           const struct mu_state_node *target);
 
 /* Returns the priority-fencing-delay before 'target' is fenced. Except in a split of two nodes,
  * that is the scheduler's 'planned_ms'. */
