@@ -36,6 +36,7 @@ struct look {
     uint32_t row_size; /* In words. */
     struct mu_text_buffer *found;
     struct mu_damper *damper; /* Null while no plan is interrupted. */
+    bool is_bare;             /* No daemon executes the plan. */
 };
 
 static bool order_check(struct look *look);
@@ -104,6 +105,7 @@ plan_check(struct look *look, const struct mu_snapshot *snapshot, unsigned flags
     const size_t length = look->found->length;
 
     look->snapshot = snapshot;
+    look->is_bare = flags & MU_SCHED_BARE;
     look->plan = mu_sched_plan(look->arena, snapshot, flags);
     if (look->damper) {
         look->plan = mu_damper_apply(look->damper, look->arena, snapshot, 0, look->plan);
@@ -609,6 +611,25 @@ twice_check(struct look *look)
     }
 }
 
+/* With multiple-active=stop_unexpected, Pacemaker starts the instance that it keeps if it demotes
+ * that instance. Only the bare plan may do the same. */
+static bool
+is_kept_and_demoted(const struct look *look, const struct mu_plan_placement *place, uint32_t start)
+{
+    const struct mu_plan *plan = look->plan;
+    const struct mu_params_context context = {.config = look->snapshot->config,
+                                              .resource = place->primitive,
+                                              .now_ms = look->snapshot->now_ms};
+
+    return look->is_bare && place->node == plan->actions[start].node &&
+           mu_text_equal_or_null(mu_params_meta(&context, "multiple-active", NULL),
+                                 "stop_unexpected") &&
+           MU_ANY(one, plan->actions, plan->actions_count,
+                  one->kind == MU_ACTION_RESOURCE && one->task == MU_TASK_DEMOTE &&
+                      one->node == place->node && is_same(place, one) &&
+                      comes_before(look, (uint32_t)(one - plan->actions), start));
+}
+
 /* In the worst order whatever need not have ended is still there, and whatever
  * else can be started was. An instance that moves is one. */
 static void
@@ -628,7 +649,7 @@ starts_check(struct look *look, uint32_t start)
         if (place->node == MU_PLAN_NONE || place->role <= MU_ROLE_STOPPED ||
             place->primitive != action->primitive ||
             is_begun(look, place, action) || is_ended(look, place, start) ||
-            may_be_left(look, place) ||
+            may_be_left(look, place) || is_kept_and_demoted(look, place, start) ||
             (has_begun && place->node == action->node && is_second_record(plan, place))) {
             continue;
         }
