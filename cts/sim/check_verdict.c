@@ -15,6 +15,10 @@
 
 enum { POLL_US = 500000, CALM_US = 3000000 };
 
+/* The verdict learns from the guards that a lost node no longer grants leases. They notice that
+ * after 1 s, and their daemons publish it 2 s later, which CALM_US alone does not cover. */
+enum { GUARD_REPORT_US = 500000 };
+
 static void on_evaluate(struct mu_sim *sim, const struct mu_sim_event *event);
 
 static uint32_t
@@ -94,7 +98,8 @@ on_poll(struct mu_sim *sim, const struct mu_sim_event *event)
     if (lost != 0 || !is_settled) {
         self->bad_us = sim->world.now_us;
     }
-    if (sim->world.now_us - self->bad_us >= CALM_US) {
+    if (sim->world.now_us - self->bad_us >=
+        CALM_US + (sim->options.has_guards ? GUARD_REPORT_US : 0)) {
         on_evaluate(sim, event);
     } else if (self->bad_us - self->crashed_us > sim->options.bound_us) {
         mu_sim_fail(sim, "V1: the verdict tolerated the failure, but %s does not recover",
