@@ -480,6 +480,7 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
     entry = entry_make(&flight, body);
     stopped_monitor_resolve(state, &entry);
     mu_unproven_on_result(apply, &entry);
+    mu_former_agent_before_result(state, &flight);
     mark = entry_classify(&entry);
     node = mu_state_get_node(state, flight.node_id);
     mu_state_remove_pending_op(state, body->op_id);

@@ -191,6 +191,8 @@ enum {
     MU_FEATURE_DESTROY_GROUP = 10,
     /* A removed remote node is checked again if an outdated partition might have used it. */
     MU_FEATURE_MISSED_REMOVAL = 10,
+    /* After a former agent's stop has failed, that agent probes again; see former_agent.h. */
+    MU_FEATURE_FORMER_STOP = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

@@ -68,13 +68,22 @@ mu_former_agent_exempt_from_probe(struct mu_state *state, uint32_t node_id, cons
     }
 }
 
+/* The former agent's probe can still show whether the instance has survived such a stop. */
+static bool
+is_failed_stop(const struct mu_state *state, const struct mu_state_history *last)
+{
+    return mu_state_level(state) >= MU_FEATURE_FORMER_STOP && strcmp(last->op.name, "stop") == 0 &&
+           mu_evidence_get_activity(state, last) == MU_HOLD_YES;
+}
+
 void
 mu_former_agent_on_refresh(struct mu_state *state, uint32_t node_id, const char *resource)
 {
     const struct mu_state_history *last = mu_evidence_find_last_op(state, node_id, resource);
 
     if (last && last->call_id >= state->agent_change_call_id && mu_evidence_is_failure(last) &&
-        mu_evidence_runs_former_agent(state, node_id, resource)) {
+        mu_evidence_runs_former_agent(state, node_id, resource) &&
+        !(is_failed_stop(state, last) && mu_safety_is_managed(state, resource))) {
         mu_former_agent_exempt_from_probe(state, node_id, resource);
     }
 }
@@ -138,25 +147,40 @@ next_agent_find(const struct mu_state *state, const struct mu_pending_op *ended)
 }
 
 void
+mu_former_agent_before_result(struct mu_state *state, const struct mu_pending_op *ended)
+{
+    const struct mu_state_history *last =
+        ended->task == MU_TASK_STOP && state->removed_count > 0
+            ? mu_evidence_find_last_op(state, ended->node_id, ended->op.resource)
+            : NULL;
+
+    if (last && mu_state_level(state) >= MU_FEATURE_FORMER_STOP &&
+        mu_evidence_is_other_agent(state->config, ended->op.resource, &ended->agent) &&
+        strcmp(last->op.name, "monitor") == 0 && !mu_status_rc_is_running(last->rc)) {
+        mu_former_agent_exempt_from_probe(state, ended->node_id, ended->op.resource);
+    }
+}
+
+void
 mu_former_agent_on_result(struct mu_apply *apply, const struct mu_pending_op *ended,
                           const struct mu_op_result *result)
 {
     struct mu_state *state = apply->state;
     const char *resource = ended->op.resource;
+    const struct mu_state_history *last =
+        state->removed_count > 0 ? mu_evidence_find_last_op(state, ended->node_id, resource) : NULL;
     const struct mu_state_removed *next;
     bool is_former;
 
     /* Without a history, the agent was replaced during its probe, and the next plan starts over. */
-    if (state->removed_count == 0 || ended->remote_id != 0 ||
-        mu_state_level(state) < MU_FEATURE_FORMER_AGENT ||
-        !mu_evidence_find_last_op(state, ended->node_id, resource)) {
+    if (!last || ended->remote_id != 0 || mu_state_level(state) < MU_FEATURE_FORMER_AGENT) {
         return;
     }
     is_former = mu_evidence_is_other_agent(state->config, resource, &ended->agent);
     if (is_former && ended->op_id < state->agent_change_op_id) {
         state->agent_change_call_id = state->next_call_id;
     }
-    if (is_former && ended->task == MU_TASK_STOP) {
+    if (is_former && ended->task == MU_TASK_STOP && !is_failed_stop(state, last)) {
         mu_former_agent_exempt_from_probe(state, ended->node_id, resource);
     }
     if (!is_probe(ended->task, ended->op) ||

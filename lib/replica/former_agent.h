@@ -8,8 +8,9 @@
  * nodes are known not to run it. Meanwhile, if a probe does not find the resource running, the
  * former agent probes that node too. The scheduler stops what it finds.
  *
- * Invariant: a node is exempt from a former agent once that agent has found nothing there or has
- * run a stop, whatever the result. A broken agent therefore causes no loop. */
+ * Invariant: a node is exempt from a former agent once that agent has found nothing there, has
+ * stopped the instance, or has failed both its probe and its stop. A broken agent therefore causes
+ * no loop, and a cleanup does not lose an instance that the agent can still find. */
 
 #include "replica/apply.h"
 
@@ -20,6 +21,9 @@ bool mu_former_agent_is_probe(const struct mu_state *state, const struct mu_pend
  * show what the configured agent runs. */
 bool mu_former_agent_probe_found_inactive(const struct mu_op_result *probe);
 
+/* Call it before the result of 'ended' replaces the record of the previous operation. */
+void mu_former_agent_before_result(struct mu_state *state, const struct mu_pending_op *ended);
+
 /* Call it after the result of 'ended', which is a copy. Starts the probe that must follow. */
 void mu_former_agent_on_result(struct mu_apply *apply, const struct mu_pending_op *ended,
                                const struct mu_op_result *result);
@@ -28,7 +32,8 @@ void mu_former_agent_on_result(struct mu_apply *apply, const struct mu_pending_o
 void mu_former_agent_abandon_probe(struct mu_state *state, const struct mu_pending_op *pending);
 
 /* Call it before a refresh forgets a history. If the former agent has failed there since it was
- * replaced, the operator vouches that the instance is stopped. */
+ * replaced, the operator vouches that the instance is stopped. After a failed stop, that requires
+ * an unmanaged resource. */
 void mu_former_agent_on_refresh(struct mu_state *state, uint32_t node_id, const char *resource);
 
 /* Call it when a node has been fenced. No former agent needs to probe it. */
