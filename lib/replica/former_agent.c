@@ -156,7 +156,8 @@ mu_former_agent_before_result(struct mu_state *state, const struct mu_pending_op
 
     if (last && mu_state_level(state) >= MU_FEATURE_FORMER_STOP &&
         mu_evidence_is_other_agent(state->config, ended->op.resource, &ended->agent) &&
-        strcmp(last->op.name, "monitor") == 0 && !mu_status_rc_is_running(last->rc)) {
+        last->call_id >= state->agent_change_call_id && strcmp(last->op.name, "monitor") == 0 &&
+        !mu_status_rc_is_running(last->rc)) {
         mu_former_agent_exempt_from_probe(state, ended->node_id, ended->op.resource);
     }
 }
