@@ -86,18 +86,20 @@ unlock(struct mu_sim *sim)
                     ? mu_core_get_state(sim->nodes[node].core)
                     : NULL;
     }
-    if (state && state->locks_count > 0 && state->locks[0].node_id > MU_SIM_NODES_MAX) {
+    if (state && state->locks_count == 0) {
+        blocks_clean_up(sim, state);
+    }
+    for (uint32_t i = 0; state && i < state->locks_count; i++) {
         struct mu_event event = {.request = {.type = MU_REQUEST_CLEANUP, .is_all = true}};
 
-        event.request.resource = mu_arena_strdup(&sim->world.arena, state->locks[0].resource);
+        if (state->locks[i].node_id <= MU_SIM_NODES_MAX) {
+            mu_sim_client_refresh(sim, state->locks[i].resource, state->locks[i].node_id);
+            continue;
+        }
+        event.request.resource = mu_arena_strdup(&sim->world.arena, state->locks[i].resource);
         event.request.node = mu_arena_strdup(
-            &sim->world.arena, mu_state_find_node(state, state->locks[0].node_id)->name);
+            &sim->world.arena, mu_state_find_node(state, state->locks[i].node_id)->name);
         (void)mu_sim_client_ask(sim, state->members[0].node_id, &event);
-    } else if (state && state->locks_count > 0) {
-        mu_sim_client_refresh(sim, state->locks[0].resource,
-                              state->locks[0].node_id);
-    } else if (state) {
-        blocks_clean_up(sim, state);
     }
 }
 
