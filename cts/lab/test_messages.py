@@ -47,10 +47,11 @@ class Messages(LabTest):
         self.define_on("node2")
         self.lab.fence_mode("fail")
         self.lab.cut("node2")
-        self.lab.wait(lambda: self.status()["fencing"], "node2 is being fenced")
+        self.lab.wait(lambda: any(one.get("reason") for one in self.status()["fencing"]), "the fencing has failed")
         for words in ("resource", "move", "web", "node3"), ("--wait", "resource", "meta", "web", "set", "a", "1"):
             done = self.tool(*words, "--timeout", "11")
-            self.assertEqual(done.stderr.count('finish the fencing of node "node2"'), 1, done.stderr)
+            self.assertIn('waiting for the fencing of node "node2", which has failed', done.stderr)
+            self.assertEqual(done.stderr.count('the fencing of node "node2"'), 1, done.stderr)
 
         self.lab.cut("node3")
         self.lab.wait(lambda: not self.lab.cluster("node1")["quorate"], "node1 has no quorum")
