@@ -531,6 +531,27 @@ START_TEST(a_delay_of_a_later_device_prevents_no_fence_race)
 }
 END_TEST
 
+START_TEST(the_priority_of_a_connection_is_reported_as_ineffective)
+{
+    struct mu_config config;
+    struct mu_snapshot delayed;
+
+    example_edit("</resources>",
+                 "<primitive id='r' class='ocf' provider='pacemaker' type='remote'>"
+                 "<meta_attributes id='r-m'><nvpair id='r-p' name='priority' value='100'/>"
+                 "</meta_attributes></primitive></resources>");
+    mu_finding_judge_config(&view, &findings);
+    ck_assert_int_eq(told("r", "does not count for priority-fencing-delay"), 0);
+    config = *snapshot->config;
+    config.options.priority_fencing_delay_ms = 15000;
+    delayed = *snapshot;
+    delayed.config = &config;
+    view.snapshot = &delayed;
+    mu_finding_judge_config(&view, &findings);
+    ck_assert_int_eq(told("r", "does not count for priority-fencing-delay"), 1);
+}
+END_TEST
+
 START_TEST(no_fencing_is_announced_while_it_is_disabled)
 {
     struct mu_config config = *snapshot->config;
@@ -650,6 +671,7 @@ main(void)
     tcase_add_test(tcase, many_remote_nodes_need_higher_kernel_limits);
     tcase_add_test(tcase, a_quorum_device_needs_a_vote_and_ffsplit_an_even_number);
     tcase_add_test(tcase, a_delay_of_a_later_device_prevents_no_fence_race);
+    tcase_add_test(tcase, the_priority_of_a_connection_is_reported_as_ineffective);
     tcase_add_test(tcase, no_fencing_is_announced_while_it_is_disabled);
     tcase_add_test(tcase, there_is_no_fence_race_if_only_one_side_keeps_quorum);
     tcase_add_loop_test(tcase, only_a_delay_that_differs_prevents_a_fence_race, 0, 5);

@@ -9,6 +9,7 @@
 #include "base/array.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "model/device.h"
 #include "cib/hook.h"
 #include "model/ip_params.h"
@@ -241,6 +242,36 @@ judge_race(const struct mu_finding_view *view, struct mu_diagnostics *findings)
               "device is slower than expected");
 }
 
+/* In a split, each node sees a connection differently, so replica/fence_race.c counts none. */
+static void
+connection_priorities_check(const struct mu_snapshot *snapshot, struct mu_diagnostics *findings)
+{
+    const struct mu_config *config = snapshot->config;
+    uint32_t voters = 0;
+
+    for (uint32_t n = 0; n < snapshot->status->nodes_count; n++) {
+        voters += !snapshot->status->nodes[n].is_remote;
+    }
+    if (voters != 2 || !config->options.fencing_enabled ||
+        config->options.priority_fencing_delay_ms <= 0) {
+        return;
+    }
+    for (uint32_t i = 0; i < config->resources_count; i++) {
+        const struct mu_config_resource *resource = &config->resources[i];
+
+        /* A priority from the resource defaults expresses no preference for this connection. */
+        if (resource->remote_node != MU_CONFIG_NONE &&
+            mu_value_score(mu_config_lookup(&resource->meta, "priority",
+                                            &(struct mu_rule_input){0}, NULL), 0) != 0) {
+            mu_finding_add(findings, MU_SEVERITY_WARNING, resource->id,
+                           "set the priority on a resource that is colocated with the connection",
+                           "the priority of a remote connection does not count for "
+                           "priority-fencing-delay, so it does not decide which node survives a "
+                           "network split");
+        }
+    }
+}
+
 /* Told once, for the node whose loss moves most. */
 static void
 judge_shifts(const struct mu_finding_view *view, struct mu_diagnostics *findings)
@@ -463,6 +494,7 @@ mu_finding_judge_config(const struct mu_finding_view *view,
     }
     mu_diagnostic_set_default_code(findings, MU_CODE_SELF_FENCING);
     judge_race(view, findings);
+    connection_priorities_check(view->snapshot, findings);
     mu_diagnostic_set_default_code(findings, MU_CODE_FENCING);
     judge_shifts(view, findings);
     judge_moves(view, findings);
