@@ -319,7 +319,7 @@ mu_muster_fence_history(struct mu_tool *tool, int argc, char **argv)
             print_history_entry(row);
         }
         if (json_array_size(rows) == 0) {
-            mu_output_line("No fencing operations since the cluster started; for earlier ones, run "
+            mu_output_line("No recent fencing operations; for earlier ones, run "
                            "\"muster history\".");
         }
     }
