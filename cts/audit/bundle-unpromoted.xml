@@ -36,7 +36,7 @@
   </status>
 </cib>
 <!-- what is said:
-cannot tolerate a node failure: vip is already down
+cannot tolerate a node failure: resource vip is already down
 
 Resources go down if
   nodes n1 and n2 fail: 1 resource down

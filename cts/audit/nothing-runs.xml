@@ -33,7 +33,7 @@
   </status>
 </cib>
 <!-- what is said:
-cannot tolerate a node failure: web is already down
+cannot tolerate a node failure: resource web is already down
 
 Recovery is not guaranteed if
   node n1 fails

@@ -199,7 +199,7 @@ class CrashLoop(LabTest):
         self.lab.wait(lambda: self.resource("app").get("pending") == "start", "app restarts")
         self.assertEqual(self.status()["health"], "outage")
         self.lab.wait(lambda: self.status()["cluster"]["verdict"] ==
-                      "cannot tolerate a node failure: app is already down", "no tolerance is shown")
+                      "cannot tolerate a node failure: resource app is already down", "no tolerance is shown")
         self.lab.run("node1", "rm", "/run/sick")
         self.await_health("degraded", 1)
         self.assertIn("this problem is closed", self.problem()["next"])

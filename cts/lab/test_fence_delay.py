@@ -20,7 +20,7 @@ class Return(LabTest):
         self.good("--wait", "configure", "primitive", "power", "stonith:fence_lab", "params",
                   "pcmk_delay_base=10min")
         lab.isolate("node2")
-        lab.wait(lambda: "waiting for its delay" in self.tool("status").stdout, "the delay runs")
+        lab.wait(lambda: "waiting for a planned delay" in self.tool("status").stdout, "the delay runs")
         lab.rejoin("node2")
         lab.wait_online()
         self.assertIn("cancelled", self.good("fence", "history"))

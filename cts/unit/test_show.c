@@ -1299,7 +1299,8 @@ START_TEST(a_failed_stop_with_a_failing_device_has_remedies_that_work)
     ck_assert_ptr_nonnull(strstr(problem_field("node1", "next"), "fencing has failed"));
     ck_assert_ptr_nonnull(strstr(problem_field("node1", "clear"), "power it off first"));
     ck_assert_str_eq(problem_field("fencing", "next"),
-                     "attempt 3 follows automatically within a minute (see muster-recovery(7)); "
+                     "fencing attempt 3 follows automatically within a minute "
+                     "(see muster-recovery(7)); "
                      "if a device parameter is wrong, change it, which retries at once: "
                      "muster resource param power "
                      "set NAME VALUE");
@@ -1992,7 +1993,7 @@ START_TEST(a_fencing_shows_its_delay_until_it_has_passed)
     ck_assert_ptr_nonnull(
         strstr(text_of(find(json_object_get(answer, "problems"), "what", "node3"), "next"),
                _i ? "fencing is in progress;"
-                  : "fencing is waiting for its delay of 10s, until 1970-01-01T00:00:11Z;"));
+                  : "fencing is waiting for a planned delay of 10s to end at 1970-01-01T00:00:11Z;"));
 }
 END_TEST
 

@@ -150,7 +150,7 @@ END_TEST
 START_TEST(only_wanted_services_count)
 {
     cluster(2, POWER WEB, BAN("web", "n1") BAN("web", "n2"));
-    assert_refused("web is already down");
+    assert_refused("resource web is already down");
     cluster(2, POWER WEB, BAN("web", "n1"));
     assert_refused("web is not recovered if n2 fails");
     cluster(2, POWER "<group id='g'>" DUMMY("ip", DISABLED) WEB "</group>", "");

@@ -259,7 +259,8 @@ threshold_text(const struct mu_why *why, const struct mu_plan_reason *reason)
                               date.second);
     }
     if (*cause && reason->numbers[0] >= MU_SCORE_INFINITY && is_own) {
-        return mu_text_make(why->arena, "%s (this failure bans it there%s)", cause, expiry);
+        return mu_text_make(why->arena, "%s (banned there until the failure is cleared%s)", cause,
+                            expiry);
     }
     return mu_text_make(why->arena, "%s fail count (%s%s) has reached migration-threshold%s%s",
                         whose, count, expiry, *cause ? ": " : "", cause);

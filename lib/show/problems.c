@@ -341,7 +341,7 @@ fencing_delay_describe(const struct report *report, const struct mu_state_fence 
     }
     mu_time_span(attempt.delay_ms, span);
     mu_time_format(fence->asked_wall_ms + attempt.delay_ms, end);
-    return mu_text_make(report->arena, "its delay of %s, until %.19sZ", span, end);
+    return mu_text_make(report->arena, "a planned delay of %s to end at %.19sZ", span, end);
 }
 
 static const char *
@@ -671,19 +671,22 @@ fencing_attempt_describe(const struct report *report, const struct mu_state_fenc
 {
     enum { MINUTE_MS = 60000 };
     const struct mu_state *state = report->sight->state;
+    const char *action = is_entry ? "unfencing" : "fencing";
 
     if (fence->state == MU_FENCE_RUNNING) {
-        return mu_text_make(report->arena, "attempt %" PRIu32 " is in progress", fence->attempt);
+        return mu_text_make(report->arena, "%s attempt %" PRIu32 " is in progress", action,
+                            fence->attempt);
     }
     if (is_entry || fence->due_ms == INT64_MAX || fence->due_ms - state->time_ms <= MINUTE_MS) {
-        return mu_text_make(report->arena, "attempt %" PRIu32 " follows automatically%s",
+        return mu_text_make(report->arena, "%s attempt %" PRIu32 " follows automatically%s", action,
                             fence->attempt + 1,
                             fence->due_ms - state->time_ms <= MINUTE_MS ? " within a minute" : "");
     }
     return mu_text_make(report->arena,
-                        "attempt %" PRIu32 " follows within %" PRId64
+                        "%s attempt %" PRIu32 " follows within %" PRId64
                         " minutes, or sooner if you run \"muster node fence %s\"",
-                        fence->attempt + 1, (fence->due_ms - state->time_ms - 1) / MINUTE_MS + 1,
+                        action, fence->attempt + 1,
+                        (fence->due_ms - state->time_ms - 1) / MINUTE_MS + 1,
                         mu_show_node(state, fence->target_id));
 }
 

@@ -180,7 +180,8 @@ verdict_build(const struct mu_status_context *sight, const json_t *down, struct 
 
     /* The audit assumes that a recovery succeeds, so it can miss an outage. */
     if (is_current && outlook->tolerates > 0 && json_array_size(down) > 0) {
-        fault = mu_text_make(arena, "%s is already down", json_string_value(json_array_get(down, 0)));
+        fault = mu_text_make(arena, "resource %s is already down",
+                             json_string_value(json_array_get(down, 0)));
     } else if (is_current) {
         return json_pack("{s:I, s:o*, s:s, s:s}", "tolerates", (json_int_t)outlook->tolerates,
                          "tolerance_unverified", outlook->is_unverified ? json_true() : NULL,

@@ -68,7 +68,8 @@ down_service_describe(struct mu_arena *arena, const struct mu_audit *audit)
             continue;
         }
         if (roles[i] > MU_ROLE_STOPPED && audit->tally.running[counted] == 0) {
-            return mu_text_make(arena, "%s is already down", config->resources[counted].id);
+            return mu_text_make(arena, "resource %s is already down",
+                                config->resources[counted].id);
         }
         if (mu_replication_is_blocked(&replicas, i)) {
             return mu_text_make(arena, "%s acknowledges no writes", config->resources[i].id);
