@@ -88,25 +88,6 @@ mu_former_agent_on_refresh(struct mu_state *state, uint32_t node_id, const char 
     }
 }
 
-static void
-exemption_revoke(struct mu_state *state, const struct mu_state_node *node, const char *resource)
-{
-    MU_KEEP_IF(pair, state->exempt_nodes, state->exempt_nodes_count,
-               strcmp(pair->name, resource) != 0 || strcmp(pair->value, node->name) != 0);
-}
-
-void
-mu_former_agent_on_expiry(struct mu_state *state, uint32_t node_id, const char *resource)
-{
-    const struct mu_state_node *node = mu_state_find_node(state, node_id);
-
-    if (node && mu_state_level(state) >= MU_FEATURE_FORMER_STOP &&
-        mu_evidence_runs_former_agent(state, node_id, resource) &&
-        mu_evidence_is_failure(mu_evidence_find_last_op(state, node_id, resource))) {
-        exemption_revoke(state, node, resource);
-    }
-}
-
 void
 mu_former_agent_on_fenced(struct mu_state *state, uint32_t node_id)
 {
@@ -281,7 +262,9 @@ void
 mu_former_agent_on_arrival(struct mu_state *state, const struct mu_state_node *target,
                            const char *resource)
 {
-    if (mu_state_level(state) >= MU_FEATURE_TARGET_REPROBE) {
-        exemption_revoke(state, target, resource);
+    if (mu_state_level(state) < MU_FEATURE_TARGET_REPROBE) {
+        return;
     }
+    MU_KEEP_IF(pair, state->exempt_nodes, state->exempt_nodes_count,
+               strcmp(pair->name, resource) != 0 || strcmp(pair->value, target->name) != 0);
 }

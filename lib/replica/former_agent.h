@@ -10,8 +10,7 @@
  *
  * Invariant: a node is exempt from a former agent once that agent has found nothing there, has
  * stopped the instance, or has failed both its probe and its stop. A broken agent therefore causes
- * no loop, and a cleanup does not lose an instance that the agent can still find. The expiry of a
- * failure never exempts a node. */
+ * no loop, and a cleanup does not lose an instance that the agent can still find. */
 
 #include "replica/apply.h"
 
@@ -36,10 +35,6 @@ void mu_former_agent_abandon_probe(struct mu_state *state, const struct mu_pendi
  * replaced, the operator vouches that the instance is stopped. After a failed stop, that requires
  * an unmanaged resource. */
 void mu_former_agent_on_refresh(struct mu_state *state, uint32_t node_id, const char *resource);
-
-/* Call it before a plan forgets a history or its failures. The expiry of a former agent's failure
- * is no proof of a stop, so that agent probes again. */
-void mu_former_agent_on_expiry(struct mu_state *state, uint32_t node_id, const char *resource);
 
 /* Call it when a node has been fenced. No former agent needs to probe it. */
 void mu_former_agent_on_fenced(struct mu_state *state, uint32_t node_id);

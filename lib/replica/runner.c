@@ -486,7 +486,6 @@ history_delete(struct mu_apply *apply, const struct mu_state_action *action)
     if (last && mu_evidence_has_former_agent(state, last)) {
         mu_apply_touch(apply); /* The next plan probes: the new agent may be missing. */
         mu_former_agent_exempt_from_probe(state, action->node_id, action->op.resource);
-        mu_former_agent_on_expiry(state, action->node_id, action->op.resource);
     }
     (void)mu_state_forget(state,
                           &(struct mu_state_filter){.node_id = action->node_id,
@@ -589,7 +588,6 @@ release_node(struct mu_apply *apply, uint32_t index)
 
     if (action->task == MU_TASK_CLEAR_FAILCOUNT) {
         mu_failure_record_on_clear(apply, node, action->op.resource);
-        mu_former_agent_on_expiry(state, action->node_id, action->op.resource);
         failcount_clear(apply, action);
     } else if (action->task == MU_TASK_LRM_DELETE ||
                action->task == MU_TASK_DELETE) {

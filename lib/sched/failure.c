@@ -254,6 +254,38 @@ has_on_fail_block_failure(struct mu_sched *sched, const struct mu_sched_resource
     return false;
 }
 
+static bool
+has_newest_op_failed(const struct mu_status_resource *known)
+{
+    const struct mu_status_op *newest = NULL;
+
+    for (uint32_t i = 0; i < known->ops_count; i++) {
+        const struct mu_status_op *op = &known->ops[i];
+
+        if (op->key.interval_ms == 0 && (!newest || op->call_id > newest->call_id)) {
+            newest = op;
+        }
+    }
+    return newest && newest->status != MU_OP_STATUS_PENDING && newest->rc != newest->expected_rc;
+}
+
+/* An expired failure is left to a probe, but the configured agent's probe would not find the
+ * instance that a former agent has failed on. */
+static bool
+has_former_agent_failure(const struct mu_sched *sched, const struct mu_sched_resource *resource,
+                         uint32_t node)
+{
+    const struct mu_status_node *status = sched->nodes[node].status;
+
+    return !(sched->flags & MU_SCHED_BARE) && !resource->is_removed && resource->type &&
+           MU_ANY(known, status->resources, status->resources_count,
+                  mu_text_is_instance(known->id, resource->name) &&
+                      !(mu_text_equal_or_null(known->class_name, resource->class_name) &&
+                        mu_text_equal_or_null(known->provider, resource->provider) &&
+                        mu_text_equal_or_null(known->type, resource->type)) &&
+                      has_newest_op_failed(known));
+}
+
 int32_t
 mu_failure_count(struct mu_sched *sched, struct mu_sched_resource *resource, uint32_t node,
                  bool is_effective, int64_t *ret_last_ms)
@@ -277,7 +309,8 @@ mu_failure_count(struct mu_sched *sched, struct mu_sched_resource *resource, uin
         *ret_last_ms = last_ms;
     }
     if (count > 0 && resource->failure_timeout_ms > 0 &&
-        has_on_fail_block_failure(sched, resource, node)) {
+        (has_on_fail_block_failure(sched, resource, node) ||
+         has_former_agent_failure(sched, resource, node))) {
         resource->failure_timeout_ms = 0; /* The failure needs an administrator. */
     }
     if (is_effective && count > 0 && last_ms > 0 && resource->failure_timeout_ms > 0) {
