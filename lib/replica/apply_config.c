@@ -544,6 +544,7 @@ proposal_commit(struct mu_apply *apply)
     instances = mu_removed_list_instances(apply->scratch, state, state->config, former);
     bans = mu_apply_remote_list_bans(apply);
     waivers = mu_waiver_list(apply);
+    mu_apply_remote_keep_containers(state);
     r = config_enforce(apply, &proposal);
     /* It was accepted when it was proposed, by the same reader. */
     if (r < 0) {

@@ -59,6 +59,10 @@ const char **mu_apply_remote_list_bans(struct mu_apply *apply);
 /* Stops trusting the bans of a lost node if a new configuration has changed them. */
 void mu_apply_remote_compare_bans(struct mu_apply *apply, const char *const *former);
 
+/* Call it before the configuration changes. A guest that is down outlives its removal if it has a
+ * blocked resource. It can then still connect, and only its container can prove it down again. */
+void mu_apply_remote_keep_containers(struct mu_state *state);
+
 /* Adds and removes rows to match a new configuration. 'former' has the primitives of the one
  * before. 'proposal' is not in the log of revisions yet. */
 void mu_apply_remote_config(struct mu_apply *apply, const struct mu_removed *former,

@@ -297,6 +297,20 @@ is_obsolete(const struct mu_state *state, const struct mu_state_node *node)
              !mu_unproven_has_block_on(state, node->id)));
 }
 
+void
+mu_apply_remote_keep_containers(struct mu_state *state)
+{
+    for (uint32_t i = 0; state->remotes_count > 0 && i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+
+        if (node->is_remote && node->state == MU_NODE_STATE_DOWN &&
+            mu_unproven_has_block_on(state, node->id) &&
+            mu_state_level(state) >= MU_FEATURE_KEPT_CONTAINER) {
+            container_attribute_set(state, node);
+        }
+    }
+}
+
 static void
 obsolete_nodes_remove(struct mu_apply *apply)
 {
