@@ -532,7 +532,6 @@ proposal_commit(struct mu_apply *apply)
     struct mu_waivers waivers;
     const char **bans;
     struct mu_outcome *outcome;
-    int r;
 
     state->proposal = mu_state_no_proposal();
     if (proposal.is_jobs) {
@@ -545,9 +544,8 @@ proposal_commit(struct mu_apply *apply)
     bans = mu_apply_remote_list_bans(apply);
     waivers = mu_waiver_list(apply);
     mu_apply_remote_keep_containers(state);
-    r = config_enforce(apply, &proposal);
     /* It was accepted when it was proposed, by the same reader. */
-    if (r < 0) {
+    if (config_enforce(apply, &proposal) < 0) {
         return;
     }
     mu_apply_remote_compare_bans(apply, bans);
