@@ -208,11 +208,10 @@ bool mu_apply_moves_doubt(struct mu_state *state,
                           const struct mu_state_node *node,
                           const char *resource);
 
-/* A live move of 'resource' from 'node' began under a state that is gone, and has
- * ended now. mu_apply_moves_end() has it looked for anew wherever it may be. */
-void mu_apply_move_found(struct mu_state *state,
-                         const struct mu_state_node *node,
-                         const char *resource);
+/* Call it when the result of 'ended', a copy, is recorded for 'node'. The result can show that
+ * a live migration from there has ended, or leave open whether it still runs. */
+void mu_apply_move_on_result(struct mu_apply *apply, const struct mu_state_node *node,
+                             const struct mu_pending_op *ended, const struct mu_body_result *body);
 
 /* The removed operation 'flight' never ran. If it was the only record of an arrival, the resource is
  * probed on its node again. */

@@ -40,9 +40,8 @@ mu_apply_move_lost(struct mu_state *state,
     }
 }
 
-void
-mu_apply_move_found(struct mu_state *state, const struct mu_state_node *node,
-                    const char *resource)
+static void
+unknown_move_add(struct mu_state *state, const struct mu_state_node *node, const char *resource)
 {
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         const struct mu_state_node *other = &state->nodes[i];
@@ -153,6 +152,30 @@ mu_apply_moves_end(struct mu_apply *apply, const struct mu_state_node *node,
     state->moves_count = kept;
     if (is_any) {
         mu_apply_touch(apply);
+    }
+}
+
+/* A remote node keeps running its agent if the cluster fails the operation without that node. */
+static bool
+may_outlast_result(const struct mu_state *state, const struct mu_state_node *node,
+                   const struct mu_body_result *body)
+{
+    return node->is_remote && mu_state_level(state) >= MU_FEATURE_ABANDONED_MIGRATION &&
+           (body->result.end == MU_OP_END_ERROR || body->reason_code == MU_FAILURE_NO_RESULT);
+}
+
+void
+mu_apply_move_on_result(struct mu_apply *apply, const struct mu_state_node *node,
+                        const struct mu_pending_op *ended, const struct mu_body_result *body)
+{
+    if (body->has_moved) {
+        unknown_move_add(apply->state, node, ended->op.resource);
+    }
+    if (ended->op.interval_ms == 0) {
+        mu_apply_moves_end(apply, node, ended->op.resource);
+    }
+    if (ended->task == MU_TASK_MIGRATE_TO && may_outlast_result(apply->state, node, body)) {
+        mu_apply_move_lost(apply->state, ended);
     }
 }
 

@@ -498,11 +498,8 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
     } else if (mark.is_newest) {
         newest_write(apply, &flight, &entry, &mark);
     }
-    if (node && body->has_moved) {
-        mu_apply_move_found(state, node, flight.op.resource);
-    }
-    if (node && flight.op.interval_ms == 0) {
-        mu_apply_moves_end(apply, node, flight.op.resource);
+    if (node) {
+        mu_apply_move_on_result(apply, node, &flight, body);
     }
     if (mark.is_failure && node) {
         failure_write(apply, &entry);

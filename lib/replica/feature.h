@@ -193,6 +193,8 @@ enum {
     MU_FEATURE_MISSED_REMOVAL = 10,
     /* After a former agent's stop has failed, that agent probes again; see former_agent.h. */
     MU_FEATURE_FORMER_STOP = 10,
+    /* A live migration that fails without its remote source lasts until the source reports. */
+    MU_FEATURE_ABANDONED_MIGRATION = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
