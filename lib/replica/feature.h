@@ -195,6 +195,8 @@ enum {
     MU_FEATURE_FORMER_STOP = 10,
     /* A live migration that fails without its remote source lasts until the source reports. */
     MU_FEATURE_ABANDONED_MIGRATION = 10,
+    /* A removed resource is presumed active on a node whose fencing was requested, too. */
+    MU_FEATURE_REMOVAL_IN_FENCING = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
