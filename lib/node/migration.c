@@ -11,6 +11,15 @@ target_find(const struct mu_core *core, const struct mu_pending_op *pending)
                : NULL;
 }
 
+/* A node that is joining was lost in the meantime. A plan takes it for empty, and would not look
+ * for what arrives there. */
+static bool
+is_lost(const struct mu_core *core, const struct mu_state_node *target)
+{
+    return !target || !mu_state_is_reachable(&core->state, target->id) ||
+           target->state == MU_NODE_STATE_PENDING;
+}
+
 void
 mu_migration_acknowledge(struct mu_core *core, const struct mu_pending_op *pending)
 {
@@ -50,7 +59,8 @@ mu_migration_receive_ack(struct mu_core *core, uint32_t sender_id, uint64_t op_i
     const struct mu_state_node *target = pending ? target_find(core, pending) : NULL;
     struct mu_agents *agents = target ? mu_agents_find_for_node(core, pending->node_id) : NULL;
 
-    if (!agents || sender_id != (target->is_remote ? target->executor_id : target->id)) {
+    if (!agents || is_lost(core, target) ||
+        sender_id != (target->is_remote ? target->executor_id : target->id)) {
         return;
     }
     for (size_t i = 0; i < agents->unheard.count; i++) {
@@ -71,10 +81,9 @@ outgoing_wait_or_abort(struct mu_core *core, struct mu_agents *agents,
     const struct mu_state_node *target = target_find(core, pending);
 
     if (mu_execution_is_inherited(agents, pending) &&
-        (!target || !mu_state_is_reachable(&core->state, target->id) ||
-         mu_lease_report_is_lapsed(core, pending->migrate_target))) {
+        (is_lost(core, target) || mu_lease_report_is_lapsed(core, pending->migrate_target))) {
         mu_execution_fail(core, pending, "the target was lost during the migration");
-    } else if (!target || !mu_state_is_reachable(&core->state, target->id)) {
+    } else if (is_lost(core, target)) {
         mu_execution_fail(core, pending,
                           "the target node was lost before the live migration started");
     } else if (mu_lease_report_is_lapsed(core, pending->migrate_target)) {
