@@ -178,12 +178,12 @@ former_config_find_resource(struct origin *origin, const struct mu_state *state,
 static void
 fencing_request_drop(struct mu_arena *arena, struct mu_state_node *copy)
 {
-    if (mu_state_get_attribute(copy, "terminate")) {
-        copy->attributes = mu_arena_copy(arena, copy->attributes,
-                                         copy->attributes_count * sizeof(*copy->attributes));
-        MU_KEEP_IF(one, copy->attributes, copy->attributes_count,
-                   strcmp(one->name, "terminate") != 0);
+    if (!mu_state_get_attribute(copy, "terminate")) {
+        return;
     }
+    copy->attributes =
+        mu_arena_copy(arena, copy->attributes, copy->attributes_count * sizeof(*copy->attributes));
+    MU_KEEP_IF(one, copy->attributes, copy->attributes_count, strcmp(one->name, "terminate") != 0);
 }
 
 /* Asks the scheduler what it would probe if all nodes had just joined. */

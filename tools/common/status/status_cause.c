@@ -505,12 +505,12 @@ list_remaining_problems(const struct grouping *grouping)
         }
         if (one->affected.count > 0) {
             /* Without quorum, a resource might have a further reason to be stopped. */
-            mu_field_set(one->json, "affected",
-                         json_sprintf("%s: %s",
-                                      one == grouping->quorum ? "stopped or unknown resources"
-                                                              : "affected",
-                                      mu_name_ranges_format(grouping->arena, one->affected.items,
-                                                            one->affected.count, NAMES_LENGTH)));
+            mu_field_set(
+                one->json, "affected",
+                json_sprintf("%s: %s",
+                             one == grouping->quorum ? "stopped or unknown resources" : "affected",
+                             mu_name_ranges_format(grouping->arena, one->affected.items,
+                                                   one->affected.count, NAMES_LENGTH)));
         }
         (void)json_array_append(remaining, one->json);
     }
