@@ -652,6 +652,19 @@ refusal_apply(const struct mu_state *state, struct mu_state_node *node,
     }
 }
 
+/* A guest cannot answer then. A failure would ban its connection from the member, although the
+ * container's next host might need just that member. */
+static bool
+is_host_lost(const struct mu_state *state, const struct mu_state_node *guest)
+{
+    const char *container = mu_remotes_find_container(state, guest);
+
+    return container && mu_state_level(state) >= MU_FEATURE_LOST_HOST &&
+           MU_ANY(host, state->nodes, state->nodes_count,
+                  host->state == MU_NODE_STATE_UNCLEAN &&
+                      mu_safety_hold(state, host, container) == MU_HOLD_YES);
+}
+
 bool
 mu_apply_link_result(struct mu_apply *apply, const struct mu_pending_op *pending,
                      const struct mu_op_result *result)
@@ -681,7 +694,8 @@ mu_apply_link_result(struct mu_apply *apply, const struct mu_pending_op *pending
         }
         return !is_success;
     }
-    if (is_guest(node) && node->state == MU_NODE_STATE_DOWN && !is_success) {
+    if (is_guest(node) && node->state == MU_NODE_STATE_DOWN && !is_success &&
+        !is_host_lost(apply->state, node)) {
         /* Its daemon has not come up: that is a failure, which recovers the container. */
         node->remote.cause = loss.cause;
         node->remote.failure = mu_state_text(apply->state, loss.reason);

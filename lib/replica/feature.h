@@ -197,6 +197,8 @@ enum {
     MU_FEATURE_ABANDONED_MIGRATION = 10,
     /* A removed resource is presumed active on a node whose fencing was requested, too. */
     MU_FEATURE_REMOVAL_IN_FENCING = 10,
+    /* A guest's connection does not fail while the host of its container is unclean. */
+    MU_FEATURE_LOST_HOST = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
