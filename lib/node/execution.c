@@ -454,9 +454,13 @@ local_result(struct mu_core *core, const struct mu_core_exec *exec,
 void
 mu_execution_fail(struct mu_core *core, const struct mu_pending_op *pending, const char *reason)
 {
+    const struct mu_agents *agents = mu_agents_find_for_node(core, pending->node_id);
     struct mu_core_exec exec = {.op_id = pending->op_id};
     const struct mu_link_done done = {
-        .result = {.end = MU_OP_END_ERROR, .rc = 1, .exit_reason = reason}};
+        .result = {.end = MU_OP_END_ERROR, .rc = 1, .exit_reason = reason},
+        .has_moved = pending->task == MU_TASK_MIGRATE_TO && agents &&
+                     mu_execution_is_inherited(agents, pending) &&
+                     mu_state_level(&core->state) >= MU_FEATURE_ABANDONED_MIGRATION};
 
     mu_op_copy_to_buffer(&exec.op, pending->op);
     if (pending->node_id == core->node_id) {

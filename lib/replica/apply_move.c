@@ -161,20 +161,24 @@ may_outlast_result(const struct mu_state *state, const struct mu_state_node *nod
                    const struct mu_body_result *body)
 {
     return node->is_remote && mu_state_level(state) >= MU_FEATURE_ABANDONED_MIGRATION &&
-           (body->result.end == MU_OP_END_ERROR || body->reason_code == MU_FAILURE_NO_RESULT);
+           ((body->result.end == MU_OP_END_ERROR && body->has_moved) ||
+            body->reason_code == MU_FAILURE_NO_RESULT);
 }
 
 void
 mu_apply_move_on_result(struct mu_apply *apply, const struct mu_state_node *node,
                         const struct mu_pending_op *ended, const struct mu_body_result *body)
 {
-    if (body->has_moved) {
+    const bool may_still_run =
+        ended->task == MU_TASK_MIGRATE_TO && may_outlast_result(apply->state, node, body);
+
+    if (body->has_moved && !may_still_run) {
         unknown_move_add(apply->state, node, ended->op.resource);
     }
     if (ended->op.interval_ms == 0) {
         mu_apply_moves_end(apply, node, ended->op.resource);
     }
-    if (ended->task == MU_TASK_MIGRATE_TO && may_outlast_result(apply->state, node, body)) {
+    if (may_still_run) {
         mu_apply_move_lost(apply->state, ended);
     }
 }

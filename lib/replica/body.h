@@ -170,7 +170,8 @@ struct mu_body_result {
     const char *params_digest;
     struct mu_state_parts parts;
     bool has_moved; /* Likewise: before this look, a live move from here has
-                       ended of which the state does not know. */
+                       ended of which the state does not know. With the error of a
+                       migrate_to: a former executor might have started it. */
     enum mu_failure_code reason_code; /* Never sent: set only if the replica made the result. */
 };
 
