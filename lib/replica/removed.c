@@ -9,6 +9,7 @@
 #include "base/value.h"
 #include "model/config_bundle.h"
 #include "model/lookup.h"
+#include "model/status_edit.h"
 #include "replica/earlier.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
@@ -173,19 +174,6 @@ former_config_find_resource(struct origin *origin, const struct mu_state *state,
     return mu_state_find_primitive(origin->config, resource);
 }
 
-/* A plan has no probes for a node that it fences, but the fencing might never happen. 'copy' shares
- * its attributes with the real node. */
-static void
-fencing_request_drop(struct mu_arena *arena, struct mu_state_node *copy)
-{
-    if (!mu_state_get_attribute(copy, "terminate")) {
-        return;
-    }
-    copy->attributes =
-        mu_arena_copy(arena, copy->attributes, copy->attributes_count * sizeof(*copy->attributes));
-    MU_KEEP_IF(one, copy->attributes, copy->attributes_count, strcmp(one->name, "terminate") != 0);
-}
-
 /* Asks the scheduler what it would probe if all nodes had just joined. */
 static void
 former_config_plan_probes(struct origin *origin, const struct mu_state *state)
@@ -199,9 +187,15 @@ former_config_plan_probes(struct origin *origin, const struct mu_state *state)
     const struct mu_snapshot *snapshot;
 
     for (uint32_t i = 0; i < fresh.nodes_count; i++) {
-        fresh.nodes[i].state = MU_NODE_STATE_ACTIVE;
-        if (mu_state_level(state) >= MU_FEATURE_REMOVAL_IN_FENCING) {
-            fencing_request_drop(&origin->arena, &fresh.nodes[i]);
+        struct mu_state_node *node = &fresh.nodes[i];
+
+        node->state = MU_NODE_STATE_ACTIVE;
+        /* A plan has no probes for a node that it fences, but the fencing might never happen. */
+        if (mu_state_get_attribute(node, "terminate") &&
+            mu_state_level(state) >= MU_FEATURE_REMOVAL_IN_FENCING) {
+            node->attributes =
+                mu_status_put_attribute(&origin->arena, node->attributes, &node->attributes_count,
+                                        &(struct mu_pair){.name = "terminate"});
         }
     }
     snapshot = mu_state_make_snapshot(&fresh, 0, state->wall_ms, &origin->arena);
