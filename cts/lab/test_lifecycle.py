@@ -123,7 +123,7 @@ class Lifecycle(LabTest):
                       "the fencing is listed")
         rows = json.loads(self.good("fence", "history", "node3", "--format", "json"))["fencing"]
         self.assertEqual([row["target"] for row in rows], ["node3"])
-        self.assertIn("No fencing", self.good("fence", "history", "node2"))
+        self.assertIn("No recent fencing", self.good("fence", "history", "node2"))
         self.refused("not found", "fence", "history", "node9")
         self.lab.wait_online()
 
