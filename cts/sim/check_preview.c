@@ -54,6 +54,7 @@ struct mu_check_preview {
     bool has_race;      /* The cluster had a cause to leave the previewed plans. */
     uint64_t position;  /* Of the newest state that was seen. */
     uint64_t open_plan; /* The number of its plan, if that has open actions; or 0. */
+    uint64_t previewed_plan; /* The number of the plan when the preview was made. */
     int64_t asked_us;
     int64_t busy_us; /* When the cluster was last seen at work. */
 };
@@ -127,7 +128,14 @@ mu_check_preview_step(struct mu_sim *sim, uint32_t node)
     struct mu_check_preview *self = sim->checks.preview;
     const struct mu_state *state = mu_core_get_state(sim->nodes[node].core);
 
-    if (!self || !mu_sim_node_is_active(sim, node) || state->position <= self->position) {
+    if (!self || !mu_sim_node_is_active(sim, node)) {
+        return;
+    }
+    /* A timer has started a plan between the preview and the request. */
+    self->has_race |= self->request && self->request->node == node &&
+                      self->request->state == MU_SIM_REQUEST_OPEN &&
+                      state->plan_number != self->previewed_plan && state->actions_count > 0;
+    if (state->position <= self->position) {
         return;
     }
     self->position = state->position;
@@ -474,6 +482,7 @@ begin_change(struct mu_sim *sim, uint32_t node)
         mu_sim_story_detail(sim, node, "xml: %.*s", (int)event.request.xml.size,
                             (const char *)event.request.xml.data);
     }
+    self->previewed_plan = mu_core_get_state(sim->nodes[node].core)->plan_number;
     preview_request(sim, node, &event.request);
     self->request = mu_sim_client_ask(sim, node, &event);
 }

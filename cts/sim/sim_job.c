@@ -397,6 +397,14 @@ extensions_look_up(const struct mu_sim *sim, struct mu_sim_job_run *run, const c
     }
 }
 
+/* A forced start cannot know the numbers of a history that no remaining node has seen. It may use
+ * one again, because a report only counts for a run on the node that sends it. */
+static bool
+is_out_of_reach(const struct mu_sim *sim, const struct mu_sim_job_run *run)
+{
+    return run->is_before_fork && run->node < MU_SIM_REMOTE_FIRST && sim->nodes[run->node].is_dead;
+}
+
 void
 mu_sim_job_start(struct mu_sim *sim, struct mu_sim_job_run wanted, const char *name, uint32_t parts)
 {
@@ -405,7 +413,7 @@ mu_sim_job_start(struct mu_sim *sim, struct mu_sim_job_run wanted, const char *n
     uint32_t node = wanted.node;
     int64_t update_us = 0;
 
-    if (run) {
+    if (run && !is_out_of_reach(sim, run)) {
         if (run->node != node || run->boot != mu_sim_job_boot(sim, node)) {
             mu_sim_fail(sim, "J1: run %" PRIu64 " begins on n%" PRIu32 ", and was on n%" PRIu32,
                         run->number, node, run->node);
