@@ -952,6 +952,15 @@ mu_state_is_left_alone(const struct mu_state_node *node)
            node->grace_until_ms == INT64_MAX;
 }
 
+bool
+mu_state_is_assumed_off(const struct mu_state *state, const struct mu_state_node *node)
+{
+    return node->state == MU_NODE_STATE_UNCLEAN && state->config &&
+           !state->config->options.fencing_enabled &&
+           (!mu_state_find_member(state, node->id) ||
+            mu_state_level(state) < MU_FEATURE_UNCLEAN_MEMBER);
+}
+
 uint64_t
 mu_state_epoch_known(uint64_t epoch)
 {

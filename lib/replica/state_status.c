@@ -373,6 +373,9 @@ membership_fill(const struct mu_state *state, const struct mu_state_node *from,
         to->expected = MU_EXPECTED_MEMBER;
         break;
     case MU_NODE_STATE_UNCLEAN:
+        /* Without fencing, the scheduler would recover the resources of a node that is not held. */
+        to->is_member = to->is_held = state->config && !state->config->options.fencing_enabled &&
+                                      !mu_state_is_assumed_off(state, from);
         to->join = MU_JOIN_MEMBER;
         to->expected = MU_EXPECTED_MEMBER;
         break;
@@ -418,8 +421,7 @@ remote_fill(const struct mu_state *state, const struct mu_state_node *from,
 static bool
 is_written_off(const struct mu_state *state, const struct mu_state_node *node)
 {
-    if (node->state != MU_NODE_STATE_UNCLEAN || !state->config ||
-        state->config->options.fencing_enabled) {
+    if (!mu_state_is_assumed_off(state, node)) {
         return false;
     }
     /* No stop can run on a remote node without a connection, so the same holds there. */
