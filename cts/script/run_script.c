@@ -880,7 +880,7 @@ act(struct script *script, char **words, unsigned count)
         (void)mu_sim_client_ask(
             sim, node_of(script, words[1]),
             &(struct mu_event){.request = {.type = MU_REQUEST_CONFIRM,
-                                           .node = sim->nodes[node_of(script, words[2])].name}});
+                                           .node = mu_arena_strdup(&sim->world.arena, words[2])}});
     } else if (is_command(words, count, "fill", 3) || is_command(words, count, "stall", 3)) {
         impair_disk(script, words);
     } else {

@@ -199,8 +199,8 @@ enum {
     MU_FEATURE_REMOVAL_IN_FENCING = 10,
     /* A guest's connection does not fail while the host of its container is unclean. */
     MU_FEATURE_LOST_HOST = 10,
-    /* Disabling fencing does not release the resources of a member that awaits its fencing. */
-    MU_FEATURE_UNCLEAN_MEMBER = 10,
+    /* Disabling fencing does not release the resources of a reachable node that awaits it. */
+    MU_FEATURE_HELD_UNCLEAN = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

@@ -956,9 +956,18 @@ bool
 mu_state_is_assumed_off(const struct mu_state *state, const struct mu_state_node *node)
 {
     return node->state == MU_NODE_STATE_UNCLEAN && state->config &&
+           !state->config->options.fencing_enabled && !mu_state_is_held_unclean(state, node);
+}
+
+bool
+mu_state_is_held_unclean(const struct mu_state *state, const struct mu_state_node *node)
+{
+    return node->state == MU_NODE_STATE_UNCLEAN && state->config &&
            !state->config->options.fencing_enabled &&
-           (!mu_state_find_member(state, node->id) ||
-            mu_state_level(state) < MU_FEATURE_UNCLEAN_MEMBER);
+           (node->remote.kind == MU_REMOTE_KIND_REMOTE
+                ? node->remote.is_condemned
+                : mu_state_find_member(state, node->id) != NULL) &&
+           mu_state_level(state) >= MU_FEATURE_HELD_UNCLEAN;
 }
 
 uint64_t

@@ -373,9 +373,7 @@ membership_fill(const struct mu_state *state, const struct mu_state_node *from,
         to->expected = MU_EXPECTED_MEMBER;
         break;
     case MU_NODE_STATE_UNCLEAN:
-        /* Without fencing, the scheduler would recover the resources of a node that is not held. */
-        to->is_member = to->is_held = state->config && !state->config->options.fencing_enabled &&
-                                      !mu_state_is_assumed_off(state, from);
+        to->is_member = to->is_held = mu_state_is_held_unclean(state, from);
         to->join = MU_JOIN_MEMBER;
         to->expected = MU_EXPECTED_MEMBER;
         break;
@@ -392,8 +390,9 @@ remote_fill(const struct mu_state *state, const struct mu_state_node *from,
 {
     const struct mu_state_node *avoided = mu_state_find_node(state, from->remote.avoid_id);
 
-    to->remote_state = from->state == MU_NODE_STATE_DOWN      ? MU_REMOTE_STATE_DOWN
-                       : from->state == MU_NODE_STATE_UNCLEAN ? MU_REMOTE_STATE_UNCLEAN
+    to->remote_state = from->state == MU_NODE_STATE_DOWN       ? MU_REMOTE_STATE_DOWN
+                       : mu_state_is_held_unclean(state, from) ? MU_REMOTE_STATE_HELD
+                       : from->state == MU_NODE_STATE_UNCLEAN  ? MU_REMOTE_STATE_UNCLEAN
                        : from->state == MU_NODE_STATE_ACTIVE || from->state == MU_NODE_STATE_LEAVING
                            ? MU_REMOTE_STATE_ONLINE
                            : MU_REMOTE_STATE_HELD;

@@ -409,7 +409,7 @@ add_unclean(struct report *report, const struct mu_state_node *node)
             .detail = mu_state_is_assumed_off(state, node)
                           ? "fencing is disabled, so its resources are recovered "
                             "at once and might run on two nodes"
-                      : state->config && !state->config->options.fencing_enabled
+                      : mu_state_is_held_unclean(state, node)
                           ? "fencing is disabled, but the node might still run its resources; "
                             "reboot it or power it off"
                       : !fence && state->config &&
