@@ -255,7 +255,7 @@ has_on_fail_block_failure(struct mu_sched *sched, const struct mu_sched_resource
 }
 
 static bool
-has_newest_op_failed(const struct mu_status_resource *known)
+is_newest_result_unexpected(const struct mu_status_resource *known)
 {
     const struct mu_status_op *newest = NULL;
 
@@ -283,7 +283,7 @@ has_former_agent_failure(const struct mu_sched *sched, const struct mu_sched_res
                       !(mu_text_equal_or_null(known->class_name, resource->class_name) &&
                         mu_text_equal_or_null(known->provider, resource->provider) &&
                         mu_text_equal_or_null(known->type, resource->type)) &&
-                      has_newest_op_failed(known));
+                      is_newest_result_unexpected(known));
 }
 
 int32_t
