@@ -617,8 +617,12 @@ START_TEST(the_heading_names_the_resources_that_are_not_monitored)
                                 " {'id': 'db:0', 'monitored': false},"
                                 " {'id': 'db:1', 'monitored': false}]}");
     const char *piece = strstr(heading_of(status), "not monitored: ");
+    struct mu_text_buffer line;
 
     ck_assert_pstr_eq(piece, "not monitored: db");
+    mu_text_buffer_init(&line, &arena);
+    mu_muster_status_line_write(status, &line);
+    ck_assert_ptr_nonnull(strstr(line.data, ", not monitored: db"));
 }
 END_TEST
 

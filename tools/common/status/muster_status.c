@@ -177,9 +177,8 @@ add_piece(const struct page *page, unsigned *column, const char *piece)
     *column += length;
 }
 
-/* Returns "not monitored: db, web", or null. The status cannot tell whether those still run. */
-static const char *
-unmonitored_describe(const json_t *status, struct mu_arena *arena)
+const char *
+mu_muster_status_unmonitored(const json_t *status, struct mu_arena *arena)
 {
     MU_VEC(const char *) names = {0};
 
@@ -221,7 +220,7 @@ write_header(const struct page *page)
     struct mu_arena *arena = page->text->arena;
     const char *device = mu_muster_status_device(page->status, arena);
     const char *unserved = mu_muster_status_unserved(page->whole, arena);
-    const char *unmonitored = unmonitored_describe(page->whole, arena);
+    const char *unmonitored = mu_muster_status_unmonitored(page->whole, arena);
     unsigned column;
 
     mu_text_buffer_add(page->text, "cluster %s  ", name ? name : "(unnamed)");

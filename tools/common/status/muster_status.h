@@ -69,6 +69,9 @@ bool mu_muster_status_is_at_risk(const json_t *status);
  * started. */
 const char *mu_muster_status_unserved(const json_t *status, struct mu_arena *arena);
 
+/* Returns "not monitored: db, web", or null. The status cannot tell whether those still run. */
+const char *mu_muster_status_unmonitored(const json_t *status, struct mu_arena *arena);
+
 /* Returns the failure tolerance as text, or null if it is unknown. */
 const char *mu_muster_status_verdict(const json_t *status);
 

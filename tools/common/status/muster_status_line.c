@@ -11,6 +11,7 @@ mu_muster_status_line_write(const json_t *status, struct mu_text_buffer *text)
     const json_t *cluster = json_object_get(status, "cluster");
     const char *problems = mu_muster_status_summarize_problems(status, text->arena);
     const char *unserved = mu_muster_status_unserved(status, text->arena);
+    const char *unmonitored = mu_muster_status_unmonitored(status, text->arena);
     const char *name = mu_field_text(cluster, "name");
 
     mu_text_buffer_add(text, "CLUSTER %s: %s%s%s, %s",
@@ -26,6 +27,9 @@ mu_muster_status_line_write(const json_t *status, struct mu_text_buffer *text)
     }
     if (unserved) {
         mu_text_buffer_add(text, ", %s", unserved);
+    }
+    if (unmonitored) {
+        mu_text_buffer_add(text, ", %s", unmonitored);
     }
     if (problems) {
         mu_text_buffer_add(text, ", %s", problems);
