@@ -10,6 +10,7 @@
 #include "sched/node_state.h"
 #include "sched/order.h"
 #include "sched/recurring.h"
+#include "sched/remote.h"
 #include "sched/setup.h"
 
 static bool
@@ -192,7 +193,9 @@ flight_count(struct mu_sched *sched, const struct mu_status_flight *flight)
         if (source == MU_STATE_NONE || target == MU_STATE_NONE) {
             return;
         }
-        if (is_down(&sched->nodes[source]) || is_down(&sched->nodes[target])) {
+        if (is_down(&sched->nodes[source]) || is_down(&sched->nodes[target]) ||
+            (verb == MU_VERB_MIGRATE_FROM &&
+             mu_remote_is_cut_off(sched, resource, &sched->nodes[source]))) {
             active_count(sched, resource, flight->node, MU_ROLE_STARTED);
             return;
         }

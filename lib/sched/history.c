@@ -1243,15 +1243,6 @@ is_left_alone(const struct mu_sched *sched, const struct mu_status_resource *kno
     return config != MU_CONFIG_NONE && !sched->by_config[config];
 }
 
-/* A member of a live cluster that is lost or to be fenced holds no connection that counts: the
- * next one takes it away from it. */
-static bool
-is_cut_off(const struct mu_sched *sched, const struct mu_sched_resource *resource,
-           const struct mu_sched_node *member)
-{
-    return mu_remote_has_reported_state(sched, resource) && (!mu_state_is_well(member) || member->is_held);
-}
-
 static bool
 is_written_off(const struct mu_sched_resource *resource, const struct mu_sched_node *node)
 {
@@ -1322,7 +1313,7 @@ resource_replay(struct mu_sched *sched, uint32_t node, uint32_t at)
         history.resource = mu_setup_removed(sched, known);
         mu_remote_link_removed(sched, history.resource, known);
     }
-    if (is_cut_off(sched, history.resource, &sched->nodes[node])) {
+    if (mu_remote_is_cut_off(sched, history.resource, &sched->nodes[node])) {
         return;
     }
     if (is_written_off(history.resource, &sched->nodes[node])) {

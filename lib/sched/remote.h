@@ -42,6 +42,16 @@ mu_remote_has_reported_state(const struct mu_sched *sched, const struct mu_sched
     return resource->remote_node != MU_STATE_NONE && sched->nodes[resource->remote_node].is_live;
 }
 
+/* A member of a live cluster that is lost or to be fenced holds no connection that counts: the
+ * next one takes it away from it. */
+static inline bool
+mu_remote_is_cut_off(const struct mu_sched *sched, const struct mu_sched_resource *resource,
+                     const struct mu_sched_node *member)
+{
+    return mu_remote_has_reported_state(sched, resource) &&
+           (!mu_state_is_well(member) || member->is_held);
+}
+
 /* Returns whether 'resource' is the connection to a machine of its own. */
 static inline bool
 mu_remote_is_machine_connection(const struct mu_sched_resource *resource)
