@@ -286,8 +286,15 @@ begin_power_loss(struct mu_sim *sim, const struct mu_sim_fault *fault)
 static void
 begin_damage(struct mu_sim *sim, const struct mu_sim_fault *fault)
 {
+    const struct mu_core *core = sim->nodes[fault->node].core;
+    /* No design survives the loss of the only disk that a cluster stores its changes on. */
+    const bool has_only_copy =
+        core && mu_core_get_state(core)->is_forced && mu_core_get_state(core)->members_count == 1;
+
     mu_sim_node_power_off(sim, fault->node);
-    mu_sim_disk_damage(sim, fault->node);
+    if (!has_only_copy) {
+        mu_sim_disk_damage(sim, fault->node);
+    }
 }
 
 static void
