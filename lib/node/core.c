@@ -633,6 +633,9 @@ outcome_settle(struct mu_core *core, const struct mu_outcome *outcome)
     case MU_OUTCOME_RESERVED:
         mu_storage_on_reserved(core, outcome->index, outcome->node_id);
         break;
+    case MU_OUTCOME_READMITTED:
+        mu_view_on_readmitted(core, outcome->node_id);
+        break;
     case MU_OUTCOME_TRACE:
         effect = mu_core_add(core, MU_EFFECT_TRACE);
         effect->trace = outcome->trace;

@@ -209,8 +209,10 @@ mu_fenced_consider(struct mu_core *core)
         return;
     }
     /* See mu_fence_request_continues_after_rejoin(). */
-    if (core->phase == MU_CORE_ACTIVE && is_unfenceable(core) && is_power_off_pending(core) &&
-        self && strcmp(self->boot_id, core->boot_id) != 0) {
+    if (core->phase == MU_CORE_ACTIVE && self &&
+        (self->state == MU_NODE_STATE_PENDING ||
+         (is_unfenceable(core) && is_power_off_pending(core))) &&
+        strcmp(self->boot_id, core->boot_id) != 0) {
         mu_view_rejoin(core, "this node has rebooted, and no device could power it off");
         return;
     }

@@ -727,6 +727,16 @@ join_finish(struct mu_core *core)
     }
 }
 
+void
+mu_view_on_readmitted(struct mu_core *core, uint32_t node_id)
+{
+    /* Only a view records a new boot ID, so mu_fenced_consider() rejoins in that case. */
+    if (node_id == core->node_id &&
+        strcmp(mu_state_find_node(&core->state, node_id)->boot_id, core->boot_id) == 0) {
+        join_finish(core);
+    }
+}
+
 static struct mu_instant
 join_deadline(const struct mu_core *core)
 {

@@ -12,6 +12,7 @@
 #include "replica/fence.h"
 #include "replica/former_agent.h"
 #include "replica/grace.h"
+#include "replica/readmission.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
 #include "replica/ticket.h"
@@ -192,6 +193,7 @@ set_wall_clock(struct mu_apply *apply, int64_t wall_ms)
                mu_rule_is_true(set->rule, &before, NULL) !=
                    mu_rule_is_true(set->rule, &after, NULL))) {
         mu_state_resolve_options(state, state->config);
+        mu_readmission_apply(apply);
         mu_apply_touch(apply);
     }
 }
@@ -274,6 +276,7 @@ tick_apply(struct mu_apply *apply, const struct mu_body_tick *body)
     mu_unproven_on_tick(state);
     mu_failure_record_on_tick(apply);
     mu_runner_tick(apply);
+    mu_readmission_apply(apply);
     mu_fence_tick(apply);
 }
 

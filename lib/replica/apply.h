@@ -29,6 +29,7 @@ enum mu_outcome_type {
     MU_OUTCOME_LINK,       /* The link, the executor or the lease of the remote node
                               'node_id' has changed, or an attempt to connect is over. */
     MU_OUTCOME_RESERVED,   /* 'node_id' has tentatively promised the epoch 'index'. */
+    MU_OUTCOME_READMITTED, /* The member 'node_id' is pending again, without a new view. */
     MU_OUTCOME_TRACE,      /* A line of the story. */
 };
 

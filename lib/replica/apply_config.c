@@ -22,6 +22,7 @@
 #include "replica/fence_methods.h"
 #include "replica/inactive_set.h"
 #include "replica/omission.h"
+#include "replica/readmission.h"
 #include "replica/removed.h"
 #include "replica/revision.h"
 #include "replica/unproven.h"
@@ -572,6 +573,7 @@ proposal_commit(struct mu_apply *apply)
     mu_state_forget_durations(state);
     mu_failure_record_revise(apply);
     mu_state_forget_locks(state);
+    mu_readmission_apply(apply);
     state->config_view_epoch = state->epoch;
     mu_state_add_request(state, proposal.origin_incarnation, proposal.request);
     outcome = mu_apply_add(apply, MU_OUTCOME_ANSWER);

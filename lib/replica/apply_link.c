@@ -450,6 +450,18 @@ link_mark_connected(struct mu_apply *apply, struct mu_state_node *node,
 }
 
 void
+mu_apply_link_try_again(struct mu_apply *apply, struct mu_state_node *node, const char *why)
+{
+    node->remote.silences = node->remote.attempts = 0;
+    node->remote.failed_ms = apply->state->time_ms;
+    node->remote.retry_ms = 0;
+    if (node->state == MU_NODE_STATE_UNCLEAN) {
+        node->incarnation = 0; /* Its pending operations were given up: it is probed. */
+        mu_apply_node_state(apply, node, MU_NODE_STATE_LOST_GRACE, why);
+    }
+}
+
+void
 mu_apply_link_fencing_resumed(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
@@ -460,16 +472,9 @@ mu_apply_link_fencing_resumed(struct mu_apply *apply)
     for (uint32_t i = 0; i < state->nodes_count; i++) {
         struct mu_state_node *node = &state->nodes[i];
 
-        if (!mu_remotes_is_unreachable(node) || mu_state_find_fence(state, node->id)) {
-            continue;
-        }
-        node->remote.silences = node->remote.attempts = 0;
-        node->remote.failed_ms = state->time_ms;
-        node->remote.retry_ms = 0;
-        if (node->state == MU_NODE_STATE_UNCLEAN) {
-            node->incarnation = 0; /* Its pending operations were given up: it is probed. */
-            mu_apply_node_state(apply, node, MU_NODE_STATE_LOST_GRACE,
-                                "the fencing pause is over, and it is tried again");
+        if (mu_remotes_is_unreachable(node) && !mu_state_find_fence(state, node->id)) {
+            mu_apply_link_try_again(apply, node,
+                                    "the fencing pause is over, and it is tried again");
         }
     }
 }

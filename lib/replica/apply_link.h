@@ -44,6 +44,10 @@ void mu_apply_link_disconnect(struct mu_apply *apply, struct mu_state_node *node
 void mu_apply_link_drop_all_of_member(struct mu_apply *apply, const struct mu_state_node *voter,
                                       const struct mu_link_loss *loss);
 
+/* Forgets the failed connections of a remote node. If it is unclean, it is held until it has
+ * connected or has failed again. */
+void mu_apply_link_try_again(struct mu_apply *apply, struct mu_state_node *node, const char *why);
+
 /* Fencing was paused. If that is over, the nodes that are still unreachable have not been tried
  * since: each must fail again before it is fenced. */
 void mu_apply_link_fencing_resumed(struct mu_apply *apply);

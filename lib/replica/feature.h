@@ -199,8 +199,8 @@ enum {
     MU_FEATURE_REMOVAL_IN_FENCING = 10,
     /* A guest's connection does not fail while the host of its container is unclean. */
     MU_FEATURE_LOST_HOST = 10,
-    /* Disabling fencing does not release the resources of a reachable node that awaits it. */
-    MU_FEATURE_HELD_UNCLEAN = 10,
+    /* Disabling fencing cancels the fencing of a node that was reachable, and readmits the node. */
+    MU_FEATURE_READMISSION = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

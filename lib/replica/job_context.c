@@ -52,7 +52,7 @@ mu_job_context_has_boot_ended(const struct mu_state *state, uint32_t node_id, ui
         return config && (!is_fenced || !config->options.startup_fencing) &&
                state->time_ms - state->quorate_since_ms >= MU_STATE_UNSEEN_GRACE_MS;
     }
-    return mu_state_is_assumed_off(state, node);
+    return node->state == MU_NODE_STATE_UNCLEAN && !is_fenced;
 }
 
 bool

@@ -490,7 +490,7 @@ may_be_promoted(const struct mu_state *state, uint32_t primitive,
         return false;
     }
     if (node->state == MU_NODE_STATE_UNCLEAN) {
-        if (mu_state_is_assumed_off(state, node)) {
+        if (!state->config->options.fencing_enabled) {
             return false;
         }
         if (must_wait_for_fencing(state, primitive) &&
@@ -573,7 +573,7 @@ is_unseen(const struct mu_state *state, const struct mu_state_node *node,
         return config->options.fencing_enabled &&
                config->options.startup_fencing;
     case MU_NODE_STATE_UNCLEAN:
-        return !mu_state_is_assumed_off(state, node);
+        return config->options.fencing_enabled;
     case MU_NODE_STATE_PENDING:
         return node->has_run;
     case MU_NODE_STATE_ACTIVE:
@@ -664,9 +664,11 @@ static bool
 disconnected_objects(const struct mu_state *state, const struct mu_state_node *node,
                      const struct subject *subject, struct mu_errbuf *err)
 {
+    bool is_written_off = node->state == MU_NODE_STATE_UNCLEAN && state->config &&
+                          !state->config->options.fencing_enabled;
+
     if (is_remote_unknown(state, node, subject->primitive) ||
-        (!mu_state_is_assumed_off(state, node) &&
-         subject_hold(state, node, subject) == MU_HOLD_YES)) {
+        (!is_written_off && subject_hold(state, node, subject) == MU_HOLD_YES)) {
         mu_errbuf_set(err,
                       "the resource might be active on node \"%s\", which is not connected and "
                       "has not been fenced",
@@ -683,6 +685,7 @@ node_objects(const struct mu_state *state, const struct mu_state_node *node,
 {
     const struct mu_config *config = state->config;
     uint32_t primitive = subject->primitive;
+    bool needs_fencing = !config || config->options.fencing_enabled;
     enum mu_hold hold;
 
     if (node->state == MU_NODE_STATE_DOWN || (is_other && may_run_on_many(config, subject)) ||
@@ -701,7 +704,7 @@ node_objects(const struct mu_state *state, const struct mu_state_node *node,
         hold = MU_HOLD_NO;
     }
     if (node->state == MU_NODE_STATE_UNKNOWN) {
-        if (config && config->options.fencing_enabled && config->options.startup_fencing) {
+        if (needs_fencing && config && config->options.startup_fencing) {
             mu_errbuf_set(err, "the state of node \"%s\" is unknown",
                           node->name);
             return true;
@@ -711,8 +714,8 @@ node_objects(const struct mu_state *state, const struct mu_state_node *node,
     if (node->state == MU_NODE_STATE_UNCLEAN) {
         /* What is recorded of it is what was agreed; it may have seen more
          * before it was lost, and acted on it. */
-        if (!mu_state_is_assumed_off(state, node) &&
-            (hold != MU_HOLD_NO || must_wait_for_fencing(state, primitive))) {
+        if (needs_fencing && (hold != MU_HOLD_NO ||
+                              must_wait_for_fencing(state, primitive))) {
             mu_errbuf_set(err,
                           "the resource might be active on node \"%s\", "
                           "which has not been fenced",
@@ -780,7 +783,8 @@ is_clone_full(const struct mu_state *state,
             is_lost_stateless(state, node, subject->primitive)) {
             continue;
         }
-        if (mu_state_is_assumed_off(state, node)) {
+        if (node->state == MU_NODE_STATE_UNCLEAN &&
+            !state->config->options.fencing_enabled) {
             continue;
         }
         if (--left <= 0) {

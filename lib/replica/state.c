@@ -952,24 +952,6 @@ mu_state_is_left_alone(const struct mu_state_node *node)
            node->grace_until_ms == INT64_MAX;
 }
 
-bool
-mu_state_is_assumed_off(const struct mu_state *state, const struct mu_state_node *node)
-{
-    return node->state == MU_NODE_STATE_UNCLEAN && state->config &&
-           !state->config->options.fencing_enabled && !mu_state_is_held_unclean(state, node);
-}
-
-bool
-mu_state_is_held_unclean(const struct mu_state *state, const struct mu_state_node *node)
-{
-    return node->state == MU_NODE_STATE_UNCLEAN && state->config &&
-           !state->config->options.fencing_enabled &&
-           (node->remote.kind == MU_REMOTE_KIND_REMOTE
-                ? node->remote.is_condemned
-                : mu_state_find_member(state, node->id) != NULL) &&
-           mu_state_level(state) >= MU_FEATURE_HELD_UNCLEAN;
-}
-
 uint64_t
 mu_state_epoch_known(uint64_t epoch)
 {

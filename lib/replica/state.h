@@ -875,13 +875,6 @@ struct mu_digest mu_state_digest(const struct mu_state *state,
  * it: it is not lost before the maintenance is over. */
 bool mu_state_is_left_alone(const struct mu_state_node *node);
 
-/* Returns whether 'node' is unclean and counts as off, because fencing is disabled. */
-bool mu_state_is_assumed_off(const struct mu_state *state, const struct mu_state_node *node);
-
-/* Returns whether fencing was disabled while 'node' awaited it, although the node was reachable.
- * Such a node is evidently not off, so it keeps its resources. */
-bool mu_state_is_held_unclean(const struct mu_state *state, const struct mu_state_node *node);
-
 /* A short word for a node's state: "active", "unclean", ... */
 const char *mu_state_node_word(enum mu_node_state state);
 

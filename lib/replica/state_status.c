@@ -373,7 +373,6 @@ membership_fill(const struct mu_state *state, const struct mu_state_node *from,
         to->expected = MU_EXPECTED_MEMBER;
         break;
     case MU_NODE_STATE_UNCLEAN:
-        to->is_member = to->is_held = mu_state_is_held_unclean(state, from);
         to->join = MU_JOIN_MEMBER;
         to->expected = MU_EXPECTED_MEMBER;
         break;
@@ -390,9 +389,8 @@ remote_fill(const struct mu_state *state, const struct mu_state_node *from,
 {
     const struct mu_state_node *avoided = mu_state_find_node(state, from->remote.avoid_id);
 
-    to->remote_state = from->state == MU_NODE_STATE_DOWN       ? MU_REMOTE_STATE_DOWN
-                       : mu_state_is_held_unclean(state, from) ? MU_REMOTE_STATE_HELD
-                       : from->state == MU_NODE_STATE_UNCLEAN  ? MU_REMOTE_STATE_UNCLEAN
+    to->remote_state = from->state == MU_NODE_STATE_DOWN      ? MU_REMOTE_STATE_DOWN
+                       : from->state == MU_NODE_STATE_UNCLEAN ? MU_REMOTE_STATE_UNCLEAN
                        : from->state == MU_NODE_STATE_ACTIVE || from->state == MU_NODE_STATE_LEAVING
                            ? MU_REMOTE_STATE_ONLINE
                            : MU_REMOTE_STATE_HELD;
@@ -420,7 +418,8 @@ remote_fill(const struct mu_state *state, const struct mu_state_node *from,
 static bool
 is_written_off(const struct mu_state *state, const struct mu_state_node *node)
 {
-    if (!mu_state_is_assumed_off(state, node)) {
+    if (node->state != MU_NODE_STATE_UNCLEAN || !state->config ||
+        state->config->options.fencing_enabled) {
         return false;
     }
     /* No stop can run on a remote node without a connection, so the same holds there. */

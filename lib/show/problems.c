@@ -406,12 +406,9 @@ add_unclean(struct report *report, const struct mu_state_node *node)
                            : "unclean: the node was lost, and its resources might "
                              "still be "
                              "running",
-            .detail = mu_state_is_assumed_off(state, node)
+            .detail = state->config && !state->config->options.fencing_enabled
                           ? "fencing is disabled, so its resources are recovered "
                             "at once and might run on two nodes"
-                      : mu_state_is_held_unclean(state, node)
-                          ? "fencing is disabled, but the node might still run its resources; "
-                            "reboot it or power it off"
                       : !fence && state->config &&
                               mu_stateless_applies_to_all(state->config, state->wall_ms)
                           ? "stateless resources are recovered without fencing"

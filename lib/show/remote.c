@@ -124,17 +124,14 @@ static const char *
 describe_unclean_recovery(const struct mu_status_context *context, const struct mu_state_node *node,
                           bool is_paused, const char *fencing, struct mu_arena *arena)
 {
+    const struct mu_config *config = context->state->config;
     const char *container = guest_container_id(context->state, node);
 
     if (container) {
         return mu_text_make(arena, "its resources are recovered when resource %s has been stopped",
                             container);
     }
-    if (mu_state_is_held_unclean(context->state, node)) {
-        return "fencing is disabled, but the node might still run its resources; reboot it, or "
-               "power it off and confirm that";
-    }
-    if (mu_state_is_assumed_off(context->state, node)) {
+    if (config && !config->options.fencing_enabled) {
         return "fencing is disabled, so its resources are recovered at once and might run on "
                "two nodes";
     }

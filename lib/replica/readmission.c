@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+#include "replica/readmission.h"
+
+#include "replica/apply_link.h"
+#include "replica/feature.h"
+#include "replica/fence.h"
+#include "replica/grace.h"
+
+static const char CAUSE[] = "fencing was disabled";
+
+static void
+readmit_member(struct mu_apply *apply, struct mu_state_node *node)
+{
+    mu_fence_end(apply, node->id, false, CAUSE);
+    node->has_run = true;
+    mu_apply_node_state(apply, node, MU_NODE_STATE_PENDING, CAUSE);
+    node->grace_until_ms = apply->state->time_ms + mu_grace_daemon_ms(apply->state);
+    mu_apply_add(apply, MU_OUTCOME_READMITTED)->node_id = node->id;
+}
+
+void
+mu_readmission_apply(struct mu_apply *apply)
+{
+    struct mu_state *state = apply->state;
+
+    if (!state->config || state->config->options.fencing_enabled || !mu_fence_any_pending(state) ||
+        mu_state_level(state) < MU_FEATURE_READMISSION) {
+        return;
+    }
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        struct mu_state_node *node = &state->nodes[i];
+
+        if (node->state != MU_NODE_STATE_UNCLEAN) {
+            continue;
+        }
+        if (node->remote.kind == MU_REMOTE_KIND_REMOTE && node->remote.is_condemned) {
+            mu_fence_end(apply, node->id, false, CAUSE);
+            node->remote.is_condemned = false;
+            mu_apply_link_try_again(apply, node, CAUSE);
+        } else if (mu_state_find_member(state, node->id)) {
+            readmit_member(apply, node);
+        }
+    }
+}
