@@ -299,8 +299,9 @@ is_only_suspected(const struct mu_state *state, const struct mu_pending_op *stop
         return true; /* A cleanup during the stop has removed the failure that caused it. */
     }
     if (!last || mu_evidence_get_activity(state, last) == MU_HOLD_NO) {
-        return failure && (failure->rc == MU_RC_NOT_INSTALLED ||
-                           failure->status == MU_OP_STATUS_NOT_INSTALLED);
+        return failure ? failure->rc == MU_RC_NOT_INSTALLED ||
+                             failure->status == MU_OP_STATUS_NOT_INSTALLED
+                       : mu_state_level(state) >= MU_FEATURE_NEEDLESS_STOP;
     }
     return strcmp(last->op.name, "monitor") == 0 && last->status == MU_OP_STATUS_TIMEOUT;
 }

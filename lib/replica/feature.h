@@ -201,6 +201,8 @@ enum {
     MU_FEATURE_LOST_HOST = 10,
     /* Disabling fencing cancels the fencing of a node that was reachable, and readmits the node. */
     MU_FEATURE_READMISSION = 10,
+    /* A stop without an agent succeeds where the last operation has shown nothing active. */
+    MU_FEATURE_NEEDLESS_STOP = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
