@@ -362,10 +362,9 @@ is_anybody_damaged(const struct mu_core *core)
                   hello->body.is_damaged);
 }
 
-/* Returns whether the nodes without a sound disk here can have had quorum on their own, although
- * they are a minority. Half of the votes are enough with a tie breaker. */
-static bool
-may_minority_be_quorate(const struct mu_core *core)
+/* Returns the votes of the nodes without a sound disk here, and those of the others. */
+static uint64_t
+absent_votes_count(const struct mu_core *core, uint64_t *ret_present)
 {
     uint64_t present = 0;
     uint64_t absent = 0;
@@ -378,7 +377,32 @@ may_minority_be_quorate(const struct mu_core *core)
             absent += core->nodelist_votes[i];
         }
     }
+    *ret_present = present;
+    return absent;
+}
+
+/* Returns whether the nodes without a sound disk here can have had quorum on their own, although
+ * they are a minority. Half of the votes are enough with a tie breaker. */
+static bool
+may_minority_be_quorate(const struct mu_core *core)
+{
+    uint64_t present;
+    const uint64_t absent = absent_votes_count(core, &present);
+
     return core->allows_minority || (absent > 0 && absent >= present);
+}
+
+/* Returns whether a majority of the daemons owes its quorum to a node that has most of the votes,
+ * but no daemon. Such a node stores changes alone while the others are cut off. */
+static bool
+is_quorum_borrowed(const struct mu_core *core)
+{
+    uint64_t present;
+    const uint64_t absent = absent_votes_count(core, &present);
+
+    return absent > present && 2 * core->membership.hellos_count > core->nodelist_count &&
+           core->membership.ring_nodes_count > core->membership.hellos_count &&
+           hellos_level(core) >= MU_FEATURE_BORROWED_QUORUM;
 }
 
 /* Without a living state that had quorum to the last, the newest acknowledged
@@ -517,9 +541,10 @@ source_choose(const struct mu_core *core)
         hot = NULL;
     }
     /* Who had no quorum may go on with a majority: what others know in addition is
-     * on a disk of theirs. Unless that disk is damaged. */
+     * on a disk of theirs. Unless that disk is damaged, or an absent node could decide alone. */
     if (hot && hot->body.is_outvoted && is_anybody_quorate(core) &&
-        is_anybody_damaged(core) && !is_newest_here(core) && !is_forced) {
+        (is_anybody_damaged(core) || is_quorum_borrowed(core)) && !is_newest_here(core) &&
+        !is_forced) {
         return (struct choice){NULL, false};
     }
     if (hot) {

@@ -203,6 +203,8 @@ enum {
     MU_FEATURE_READMISSION = 10,
     /* A stop without an agent succeeds where the last operation has shown nothing active. */
     MU_FEATURE_NEEDLESS_STOP = 10,
+    /* A majority that was cut off waits for the daemon of a node that has most of the votes. */
+    MU_FEATURE_BORROWED_QUORUM = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
