@@ -299,6 +299,10 @@ mu_core_step(struct mu_core *core, const struct mu_event *event,
     if (event->now.ms - core->now.ms > FROZEN_MS) {
         mu_lease_on_daemon_stall(&core->lease);
     }
+    if (event->now.ms - core->now.ms > MU_VIEW_SILENCE_MS &&
+        event->now.ms - mu_core_deadline(core).ms > MU_VIEW_SILENCE_MS) {
+        mu_view_on_stall(core, event->now);
+    }
     core->now = event->now;
     core->wall_ms = event->wall_ms;
     if (event->zone) {

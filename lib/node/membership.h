@@ -107,6 +107,8 @@ void mu_view_add_pause(struct mu_core *core, struct mu_body_tick *tick);
 void mu_view_enter_provisional(struct mu_core *core, struct mu_body_view *view);
 void mu_view_end_provisional(struct mu_core *core);
 void mu_view_discard_provisional(struct mu_core *core);
+/* This daemon has hung until 'now', so the silence of the others proves nothing. */
+void mu_view_on_stall(struct mu_core *core, struct mu_instant now);
 /* If 'node_id' is this node, completes its join; see readmission.h. */
 void mu_view_on_readmitted(struct mu_core *core, uint32_t node_id);
 /* Discards the state and rejoins the group. */

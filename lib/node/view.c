@@ -1007,6 +1007,15 @@ coordinator_watch(struct mu_core *core)
     core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
 }
 
+/* The coordinator's newest messages might still be unread. */
+void
+mu_view_on_stall(struct mu_core *core, struct mu_instant now)
+{
+    if (core->phase == MU_CORE_ACTIVE && core->membership.is_decided) {
+        core->membership.view_deadline = mu_instant_after(now, MU_VIEW_SILENCE_MS);
+    }
+}
+
 /* A member counts too, because the TICK can follow a view that is already on its way. */
 static bool
 is_restart_awaited(const struct mu_state *state, const struct mu_state_node *node)
