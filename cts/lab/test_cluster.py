@@ -244,7 +244,8 @@ class Cluster(LabTest):
                                 "--stay", "--wait", check=False)
         self.assertIn('fencing of node "node3", which has failed', moved.stderr)
         checked = self.lab.muster("node1", "fence", "check", "node3", check=False)
-        self.assertIn('fencing of node "node3" is failing', checked.stderr)
+        self.assertRegex(checked.stdout, "(?s)node3: CANNOT be fenced.*the actual fencing is failing")
+        self.assertEqual(checked.returncode, 4)
         self.lab.fence_mode("ok")
         self.wait_active("one", ["node2"])
 

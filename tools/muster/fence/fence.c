@@ -180,25 +180,29 @@ print_nodes(struct mu_tool *tool, const json_t *nodes, bool is_brief)
     }
 }
 
-/* Working devices must not suggest that a partition without quorum will use them, or that a device
- * that answers can also power a node off. */
+/* A device that answers might still be unable to power a node off. */
 static void
-status_warn(const struct mu_tool *tool, const json_t *nodes)
+failed_fencings_apply(struct mu_arena *arena, const json_t *status, json_t *nodes)
 {
-    json_auto_t *status = mu_client_try_status();
-
-    mu_field_foreach_in(node, nodes)
-    {
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        json_t *node = json_array_get(nodes, i);
         const char *name = mu_field_text_or(node, "node", "");
         const char *error = mu_field_text(mu_status_cause_find_fencing(status, name), "reason");
 
         if (error && mu_field_is_true(node, "can_be_fenced")) {
-            mu_tool_warn(tool,
-                         "the check powers nothing off, and the actual fencing of node \"%s\" is "
-                         "failing: %s; see \"muster status\"",
-                         name, error);
+            const char *hint = mu_text_make(
+                arena, "the device answers, but the actual fencing is failing: %s", error);
+
+            (void)json_object_set_new(node, "can_be_fenced", json_false());
+            (void)json_object_set_new(node, "hint", json_string(hint));
         }
     }
+}
+
+/* Working devices must not suggest that a partition without quorum will use them. */
+static void
+quorum_warn(const struct mu_tool *tool, const json_t *status)
+{
     if (json_is_false(json_object_get(json_object_get(status, "cluster"), "quorate"))) {
         mu_tool_warn(tool, "only the fence devices were checked: this partition has no quorum, so "
                            "it might not fence lost nodes until quorum returns; see \"muster "
@@ -210,6 +214,7 @@ static int
 devices_check(struct mu_tool *tool, int argc, char **argv)
 {
     json_auto_t *nodes = NULL;
+    json_auto_t *status = NULL;
     int code = devices_query(tool, &nodes);
 
     if (!code && argc > 0) {
@@ -218,6 +223,8 @@ devices_check(struct mu_tool *tool, int argc, char **argv)
     if (code) {
         return code;
     }
+    status = mu_client_try_status();
+    failed_fencings_apply(&tool->arena, status, nodes);
     mu_field_foreach_in(node, nodes)
     {
         code = are_devices_healthy(node) ? code : MU_TOOL_WARNED;
@@ -225,7 +232,7 @@ devices_check(struct mu_tool *tool, int argc, char **argv)
     if (!mu_tool_answer(tool, json_pack("{s:O}", "nodes", nodes))) {
         print_nodes(tool, nodes, argc == 0 && json_array_size(nodes) > NODES_LISTED_MAX);
     }
-    status_warn(tool, nodes);
+    quorum_warn(tool, status);
     return code;
 }
 
