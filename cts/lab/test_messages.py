@@ -17,6 +17,15 @@ start) exit 5 ;;
 esac
 """
 
+STUCK = """#!/bin/sh
+case $1 in
+meta-data) echo '<resource-agent name="Stuck"><parameters/><actions/></resource-agent>' ;;
+monitor) [ -e /run/web ] || exit 7 ;;
+start) touch /run/web ;;
+stop) [ ! -e /run/stuck ] && rm -f /run/web ;;
+esac
+"""
+
 
 class Messages(LabTest):
     shares_lab = False
@@ -58,6 +67,28 @@ class Messages(LabTest):
         self.assertEqual(self.tool("resource", "cleanup", "web").returncode, 1)
         self.lab.wait(lambda: 'the request of user "root" for a cleanup of resource web failed: '
                       in self.lab.log("node1", "musterd.log"), "the refusal is logged")
+
+    def test_disabling_fencing_readmits_a_node_and_blocks_its_resource(self) -> None:
+        self.lab.install_agent("Stuck", STUCK)
+        self.good("--wait", "configure", "load", "update", "-",
+                  text="primitive power stonith:fence_lab\nlocation home web 50: node2\n"
+                       "primitive web ocf:lab:Stuck op monitor interval=1s\n")
+        self.lab.fence_mode("fail")
+        self.lab.run("node2", "touch", "/run/stuck")
+        self.tool("resource", "ban", "web", "node2", "--yes")
+        self.lab.wait(lambda: any(one.get("reason") for one in self.status()["fencing"]), "the fencing has failed")
+
+        self.good("configure", "property", "fencing-enabled=false")
+        self.lab.wait(lambda: "muster resource cleanup web" in self.tool("status").stdout, "web is blocked")
+        self.assertNotIn("unclean", self.tool("status").stdout)
+        self.assertEqual(self.nodes_with_web(), ["node2"])
+        self.lab.run("node2", "rm", "/run/stuck")
+        self.good("resource", "cleanup", "web")
+        self.lab.wait(lambda: self.nodes_with_web() in (["node1"], ["node3"]), "web has moved")
+
+    def nodes_with_web(self) -> list[str]:
+        return [node for node in self.lab.nodes
+                if self.lab.run(node, "test", "-e", "/run/web", check=False).returncode == 0]
 
 
 if __name__ == "__main__":
