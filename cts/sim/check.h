@@ -89,6 +89,7 @@ struct mu_check_plans { /* Numbers of plans, in one epoch. */
     uint64_t held_version; /* Of the state for which one could begin nothing. */
     uint64_t since;  /* The one after the newest news. */
     uint64_t news;   /* As they were then. */
+    uint64_t retries_count; /* Probes since then that a back-off has repeated. */
 };
 
 struct mu_check_released { /* What a node had released at its last position. */

@@ -15,6 +15,7 @@ enum {
     OPS_MAX = 12,      /* Of one kind, on one node, for one resource. */
     NOTIFIES_MAX = 60, /* A clone is told of each of its instances. */
     PLANS_MAX = 150,
+    PLANS_PER_RETRY = 3, /* They clear the failure, probe, and follow the result. */
 };
 
 void
@@ -39,8 +40,12 @@ mu_check_repeats_op(struct mu_sim *sim, uint32_t node, const char *resource, con
         *slot = (struct mu_check_repeat){digest.low, sim->checks.news_count, 0, 0};
     }
     /* With a back-off, a missing agent is probed for as long as its service is down. */
-    slot->count += !mu_sim_has(&sim->options, MU_SIM_BACKOFF) || strcmp(op_name, "monitor") != 0 ||
-                   sim->world.now_us - slot->last_us < MU_SIM_BACKOFF_S * INT64_C(1000000);
+    if (!mu_sim_has(&sim->options, MU_SIM_BACKOFF) || strcmp(op_name, "monitor") != 0 ||
+        sim->world.now_us - slot->last_us < MU_SIM_BACKOFF_S * INT64_C(1000000)) {
+        slot->count++;
+    } else if (slot->last_us != 0) {
+        sim->checks.plans.retries_count++;
+    }
     slot->last_us = sim->world.now_us;
     if (slot->count > most) {
         mu_sim_fail(sim,
@@ -114,9 +119,11 @@ mu_check_repeats_plan(struct mu_sim *sim, uint32_t node, const struct mu_state *
     if (plans->news != sim->checks.news_count) {
         plans->news = sim->checks.news_count;
         plans->since = state->plan_number;
+        plans->retries_count = 0;
     }
     /* After a refresh, each probe that finds a service on a remote node causes a plan. */
-    if (state->plan_number - plans->since > (uint64_t)PLANS_MAX + sim->remotes.services_count) {
+    if (state->plan_number - plans->since >
+        PLANS_MAX + sim->remotes.services_count + PLANS_PER_RETRY * plans->retries_count) {
         mu_sim_fail(sim, "L1: n%" PRIu32 " has seen %" PRIu64 " plans since anything happened",
                     node, state->plan_number - plans->since);
     }
