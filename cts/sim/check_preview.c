@@ -51,9 +51,9 @@ struct mu_check_preview {
     mu_disruptions possible;           /* Those on any node. */
     bool has_fault;
     bool has_new_score;
-    bool has_race;      /* The cluster had a cause to leave the previewed plans. */
-    uint64_t position;  /* Of the newest state that was seen. */
-    uint64_t open_plan; /* The number of its plan, if that has open actions; or 0. */
+    bool has_race;           /* The cluster had a cause to leave the previewed plans. */
+    uint64_t position;       /* Of the newest state that was seen. */
+    uint64_t open_plan;      /* The number of its plan, if that has open actions; or 0. */
     uint64_t previewed_plan; /* The number of the plan when the preview was made. */
     int64_t asked_us;
     int64_t busy_us; /* When the cluster was last seen at work. */

@@ -5,7 +5,8 @@
 /* Readmission: cancels the fencing of reachable nodes when fencing is disabled.
  *
  * Without fencing, an unclean node counts as off. A node that is to be fenced for a failed stop or
- * on request is evidently not off, so it joins again and is probed, as after a restart of its daemon.
+ * on request is evidently not off, so it joins again and is probed, as after a restart of its
+ * daemon.
  *
  * Invariant: no plan sees such a node as unclean while fencing is disabled. */
 
