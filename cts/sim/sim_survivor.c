@@ -367,7 +367,8 @@ mu_sim_survivor_tend(struct mu_sim *sim)
     self->asked_us = sim->world.now_us;
     if ((self->running_version == 0 || self->has_restart || has_device_returned(sim)) &&
         (is_waiting_for_others(sim) || is_waiting_for_lease(sim))) {
-        if (!self->is_forced) {
+        if (!self->has_forced_start) {
+            self->has_forced_start = true;
             mu_sim_survivor_fork(sim);
             power_off_added_remote(sim);
         }

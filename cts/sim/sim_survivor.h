@@ -38,10 +38,11 @@ struct mu_sim_survivor {
     uint32_t acked_count;     /* The operator's change is done at this count. */
     uint32_t disarmed_mask;   /* Lost nodes that had left their resources in maintenance. */
     bool has_changed;
-    bool is_forced;
-    bool has_restart; /* A daemon was upgraded after the loss, which can end a forced start. */
-    bool is_over;     /* All nodes are back. */
-    int64_t asked_us; /* When the operator gave the last command. */
+    bool is_forced;        /* The history has forked, for whatever reason. */
+    bool has_forced_start; /* The operator has run "force-start". */
+    bool has_restart;      /* A daemon was upgraded after the loss, which can end a forced start. */
+    bool is_over;          /* All nodes are back. */
+    int64_t asked_us;      /* When the operator gave the last command. */
     struct {
         uint32_t mask;
         uint64_t epoch;
