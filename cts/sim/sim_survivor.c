@@ -464,6 +464,16 @@ repair_one(struct mu_sim *sim)
     return false;
 }
 
+/* A returning node can complete the majority for which a client is still waiting. */
+static bool
+was_acknowledged_since_return(const struct mu_sim *sim, uint32_t version)
+{
+    return MU_ANY(request, sim->clients.requests, sim->clients.requests_count,
+                  request->type == MU_REQUEST_CONFIG && request->version == version &&
+                      request->state == MU_SIM_REQUEST_DONE &&
+                      request->ended_ring > sim->survivor.running_ring);
+}
+
 bool
 mu_sim_survivor_advance(struct mu_sim *sim)
 {
@@ -482,12 +492,14 @@ mu_sim_survivor_advance(struct mu_sim *sim)
         !mu_check_live_needs_all_nodes(sim)) {
         return false;
     }
-    if (self->running_version > 0 && self->running_version != version) {
+    if (self->running_version > 0 && self->running_version != version &&
+        !was_acknowledged_since_return(sim, version)) {
         mu_sim_fail(
             sim, "F2: a node has returned, and version %" PRIu32 " has replaced version %" PRIu32,
             version, self->running_version);
     }
     self->running_version = version;
+    self->running_ring = mu_sim_ring_newest(sim);
     if (repair_one(sim)) {
         self->asked_us = sim->world.now_us;
         return true;

@@ -35,6 +35,7 @@ struct mu_sim_survivor {
     uint32_t acked_version;   /* The newest before the forced start; 0: none. */
     uint64_t acked_ring;      /* The newest ring when it was acknowledged. */
     uint32_t running_version; /* In force before the others returned; 0: none has. */
+    uint64_t running_ring;    /* The newest ring at that time. */
     uint32_t acked_count;     /* The operator's change is done at this count. */
     uint32_t disarmed_mask;   /* Lost nodes that had left their resources in maintenance. */
     bool has_changed;
