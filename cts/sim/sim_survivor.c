@@ -258,7 +258,7 @@ reset_unfenceable_member(struct mu_sim *sim)
     const struct mu_state *state = mu_core_get_state(sim->nodes[sim->survivor.node].core);
 
     if (sim->options.device == MU_SIM_LEASE_DEVICE_WORKS ||
-        !(sim->survivor.is_forced || state->members_count == 1) ||
+        !(sim->survivor.is_forced || state->is_forced || state->members_count == 1) ||
         sim->world.now_us < sim->options.heal_us + FENCE_PATIENCE_US) {
         return false;
     }
