@@ -104,17 +104,18 @@ mu_check_remote_truth(struct mu_sim *sim, uint32_t service)
     for (uint32_t i = 1; has_fencing(sim) && i < remotes->machines_count; i++) {
         const struct mu_sim_machine *machine = &remotes->machines[i];
         const struct mu_sim_copy *copy = &machine->services[service];
+        const bool is_promoted = copy->is_promoted && !machine->is_role_untracked;
 
         if (!copy->is_active && !copy->is_starting) {
             continue;
         }
-        if (++count > remotes->services[service].most || (copy->is_promoted && promoted)) {
+        if (++count > remotes->services[service].most || (is_promoted && promoted)) {
             mu_sim_fail(sim, "R1: %s is %s on %s and on %s", remotes->services[service].name,
-                        copy->is_promoted ? "promoted" : "active",
-                        copy->is_promoted && promoted ? promoted : active, machine->name);
+                        is_promoted ? "promoted" : "active",
+                        is_promoted && promoted ? promoted : active, machine->name);
         }
         active = machine->name;
-        promoted = copy->is_promoted ? machine->name : promoted;
+        promoted = is_promoted ? machine->name : promoted;
     }
 }
 

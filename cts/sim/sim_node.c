@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 #include "base/panic.h"
 #include "base/text.h"
@@ -183,6 +184,13 @@ mu_sim_node_reboot(struct mu_sim *sim, uint32_t node, int64_t downtime_us)
     mu_check_repeats_note_change(sim);
     later(sim, node, HALT_US, on_halting);
     mu_sim_node_push(sim, node, &(struct mu_event){.type = MU_EVENT_SHUTDOWN});
+}
+
+bool
+mu_sim_node_has_oldest_release(const struct mu_sim *sim)
+{
+    return MU_ANY(node, sim->nodes + 1, sim->options.nodes_count,
+                  node->feature_level == MU_FEATURE_LEVEL_MIN);
 }
 
 void

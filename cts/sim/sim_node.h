@@ -89,6 +89,9 @@ void mu_sim_node_power_off(struct mu_sim *sim, uint32_t node);
 /* Stops the daemon, then the guard, then the machine, which boots 'downtime_us' later. */
 void mu_sim_node_reboot(struct mu_sim *sim, uint32_t node, int64_t downtime_us);
 
+/* Returns whether any node still has release 0.3. */
+bool mu_sim_node_has_oldest_release(const struct mu_sim *sim);
+
 /* The machine loses power for good. */
 void mu_sim_node_destroy(struct mu_sim *sim, uint32_t node);
 

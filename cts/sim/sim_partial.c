@@ -75,9 +75,7 @@ mu_sim_partial_init(struct mu_sim *sim)
 static bool
 can_lose_former_agent(const struct mu_sim *sim)
 {
-    return mu_sim_has(&sim->options, MU_SIM_FORCE) ||
-           MU_ANY(node, sim->nodes + 1, sim->options.nodes_count,
-                  node->feature_level == MU_FEATURE_LEVEL_MIN);
+    return mu_sim_has(&sim->options, MU_SIM_FORCE) || mu_sim_node_has_oldest_release(sim);
 }
 
 void

@@ -82,7 +82,9 @@ struct mu_sim_machine {
 
     /* Each fault lasts until then. */
     int64_t frozen_us, cut_us, repeat_us, slow_us, fail_us;
-    int64_t stop_us;   /* For scripts: how long a stop takes; 0: as any operation. */
+    int64_t stop_us; /* For scripts: how long a stop takes; 0: as any operation. */
+    /* Release 0.3 has removed it, and so does not wait for its probes. */
+    bool is_role_untracked;
     bool is_stuck;     /* For scripts: every stop fails. */
     uint32_t cut_mask; /* The members that it cannot reach. */
     /* After a failure of its link or peer: the seconds with frames that show a working link. */

@@ -201,6 +201,8 @@ mu_sim_remote_change(struct mu_sim *sim)
     switch (count > 0 ? mu_sim_world_draw(&sim->remotes.prng, 0, 7) : -1) {
     case 0:
         wishes->removed = toggle(sim, wishes->removed, MU_SIM_REMOTE_FIRST, count);
+        sim->remotes.machines[wishes->removed].is_role_untracked |=
+            wishes->removed != 0 && mu_sim_node_has_oldest_release(sim);
         break;
     case 1:
         wishes->disabled = toggle(sim, wishes->disabled, MU_SIM_REMOTE_FIRST, count);
