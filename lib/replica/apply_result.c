@@ -299,9 +299,8 @@ is_only_suspected(const struct mu_state *state, const struct mu_pending_op *stop
         return true; /* A cleanup during the stop has removed the failure that caused it. */
     }
     if (!last || mu_evidence_get_activity(state, last) == MU_HOLD_NO) {
-        return failure ? failure->rc == MU_RC_NOT_INSTALLED ||
-                             failure->status == MU_OP_STATUS_NOT_INSTALLED
-                       : mu_state_level(state) >= MU_FEATURE_NEEDLESS_STOP;
+        return failure && (failure->rc == MU_RC_NOT_INSTALLED ||
+                           failure->status == MU_OP_STATUS_NOT_INSTALLED);
     }
     return strcmp(last->op.name, "monitor") == 0 && last->status == MU_OP_STATUS_TIMEOUT;
 }
@@ -511,6 +510,9 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
     result_trace(apply, &entry, &body->result, flight.task, mark.is_expected);
     mu_former_agent_on_result(apply, &flight, &body->result);
     mu_unproven_check_proof(apply, &entry);
+    if (is_news && mu_state_level(state) >= MU_FEATURE_NEEDLESS_STOP) {
+        mu_apply_touch(apply); /* The plan must not release the stop that waits for this probe. */
+    }
     mu_runner_end_op(apply, &flight, mark.is_expected);
     if (is_news || (!mark.is_expected && flight.task != MU_TASK_NOTIFY) ||
         (flight.action == MU_PLAN_NONE && !state->is_plan_dropped)) {

@@ -201,7 +201,7 @@ enum {
     MU_FEATURE_LOST_HOST = 10,
     /* Disabling fencing cancels the fencing of a node that was reachable, and readmits the node. */
     MU_FEATURE_READMISSION = 10,
-    /* A stop without an agent succeeds where the last operation has shown nothing active. */
+    /* A probe that replaces a presumption does not release the stop that was planned for it. */
     MU_FEATURE_NEEDLESS_STOP = 10,
     /* A majority that was cut off waits for the daemon of a node that has most of the votes. */
     MU_FEATURE_BORROWED_QUORUM = 10,
