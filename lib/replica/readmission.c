@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "replica/readmission.h"
 
+#include "model/device.h"
 #include "replica/apply_link.h"
 #include "replica/feature.h"
 #include "replica/fence.h"
@@ -8,10 +9,19 @@
 
 static const char CAUSE[] = "fencing was disabled";
 
+/* A user's request ends too. It would otherwise hit the node when fencing is enabled again. */
+static void
+cancel_fencing(struct mu_apply *apply, struct mu_state_node *node)
+{
+    mu_fence_end(apply, node->id, false, CAUSE);
+    (void)mu_state_set_attribute(apply->state, node, "terminate", NULL);
+    (void)mu_state_set_attribute(apply->state, node, MU_DEVICE_REQUESTED_ACTION, NULL);
+}
+
 static void
 readmit_member(struct mu_apply *apply, struct mu_state_node *node)
 {
-    mu_fence_end(apply, node->id, false, CAUSE);
+    cancel_fencing(apply, node);
     node->has_run = true;
     mu_apply_node_state(apply, node, MU_NODE_STATE_PENDING, CAUSE);
     node->grace_until_ms = apply->state->time_ms + mu_grace_daemon_ms(apply->state);
@@ -34,7 +44,7 @@ mu_readmission_apply(struct mu_apply *apply)
             continue;
         }
         if (node->remote.kind == MU_REMOTE_KIND_REMOTE && node->remote.is_condemned) {
-            mu_fence_end(apply, node->id, false, CAUSE);
+            cancel_fencing(apply, node);
             node->remote.is_condemned = false;
             mu_apply_link_try_again(apply, node, CAUSE);
         } else if (mu_state_find_member(state, node->id)) {
