@@ -31,6 +31,17 @@ static const int64_t WALL_SLACK_MS = 2000;
         }                                                                      \
     } while (0)
 
+/* Returns whether 'row' is a failed stop whose leftovers no probe would find. */
+static bool
+is_unverifiable_stop(const struct mu_state *state, const struct mu_state_history *row)
+{
+    return strcmp(row->op.name, "stop") == 0 && row->status != MU_OP_STATUS_PENDING &&
+           mu_evidence_get_activity(state, row) == MU_HOLD_YES &&
+           (row->rc == MU_RC_NOT_INSTALLED ||
+            (state->config && !state->config->options.enable_startup_probes)) &&
+           mu_state_level(state) >= MU_FEATURE_UNVERIFIABLE_STOP;
+}
+
 /* What will be looked for is forgotten. What is not configured any more and was
  * held there is not looked for: it stays on record, to be stopped. */
 void
@@ -69,6 +80,7 @@ mu_apply_node_reset(struct mu_apply *apply, struct mu_state_node *node)
             is_left = (is_hidden && strcmp(row->op.name, "monitor") != 0 &&
                        mu_evidence_is_failure(row)) ||
                       (is_hidden && strcmp(row->op.name, "stop") == 0) ||
+                      is_unverifiable_stop(state, row) ||
                       mu_safety_must_keep_history(state, node, resource) ||
                       mu_evidence_runs_former_agent(state, node->id, resource);
         }

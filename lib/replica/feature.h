@@ -205,6 +205,8 @@ enum {
     MU_FEATURE_NEEDLESS_STOP = 10,
     /* A majority that was cut off waits for the daemon of a node that has most of the votes. */
     MU_FEATURE_BORROWED_QUORUM = 10,
+    /* A failed stop outlasts a rejoin if no probe could find what it has left. */
+    MU_FEATURE_UNVERIFIABLE_STOP = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
