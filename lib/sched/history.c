@@ -908,6 +908,11 @@ op_failed(struct mu_history *history)
         answer = MU_ANSWER_RESTART;
     }
     if (history->status == MU_OP_STATUS_NOT_INSTALLED) {
+        /* A missing agent is never ignored, so such a stop would be repeated without end. */
+        if (answer == MU_ANSWER_IGNORE && history->op->task == MU_OP_TASK_STOP &&
+            !(sched->flags & MU_SCHED_BARE)) {
+            answer = MU_ANSWER_BLOCK;
+        }
         if (answer == MU_ANSWER_IGNORE) {
             history->answer = MU_ANSWER_BAN;
         }
