@@ -141,6 +141,7 @@ mu_sim_remote_power_off(struct mu_sim *sim, uint32_t machine)
     struct mu_sim_machine *self = &remotes->machines[machine];
 
     self->works = NULL;
+    self->is_role_untracked &= sim->configs.wishes.remote.removed == machine;
     for (uint32_t i = 0; i < remotes->services_count; i++) {
         uint32_t guest = remotes->services[i].guest;
 
