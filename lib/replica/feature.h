@@ -207,6 +207,8 @@ enum {
     MU_FEATURE_BORROWED_QUORUM = 10,
     /* A failed stop outlasts a rejoin if no probe could find what it has left. */
     MU_FEATURE_UNVERIFIABLE_STOP = 10,
+    /* A node does not leave while another one probes a resource that can migrate. */
+    MU_FEATURE_UNREPORTED_MIGRATION = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

@@ -1201,6 +1201,25 @@ arrival_find(const struct mu_state *state, const struct mu_state_node *node, boo
     return NULL;
 }
 
+/* Returns a resource that might still be migrating away from another node, or null. After a restart
+ * of all daemons, only the end of its probe on that node reveals such a migration. */
+static const char *
+unreported_migration_find(const struct mu_state *state)
+{
+    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
+        const struct mu_pending_op *probe = &state->pending_ops[i];
+
+        if (probe->task == MU_TASK_MONITOR && probe->op.interval_ms == 0 &&
+            mu_state_level(state) >= MU_FEATURE_UNREPORTED_MIGRATION &&
+            mu_value_bool(meta_of(state, mu_state_find_primitive(state->config, probe->op.resource),
+                                  "allow-migrate"),
+                          false)) {
+            return probe->op.resource;
+        }
+    }
+    return NULL;
+}
+
 static bool
 are_removed_resources_managed(const struct mu_state *state)
 {
@@ -1274,6 +1293,7 @@ mu_safety_may_leave(const struct mu_state *state,
             return false;
         }
     }
+    arrival = arrival ? arrival : unreported_migration_find(state);
     if (arrival) {
         mu_errbuf_set(err, "resource \"%s\" might have migrated to the node", arrival);
         return false;
