@@ -95,10 +95,13 @@ has_received_more(const struct mu_sim *sim, uint32_t node, uint32_t other)
 {
     const struct mu_state *state = mu_core_get_state(sim->nodes[node].core);
     const struct mu_state *less = mu_core_get_state(sim->nodes[other].core);
+    /* One of two nodes learns nothing about its peer's disk in an epoch that it cannot commit. */
+    const uint64_t epoch =
+        mu_state_count_voters(less) == 2 && !less->is_complete ? less->complete_epoch : less->epoch;
 
     return mu_state_sequence(state) > mu_state_sequence(less) ||
            (sim->checks.stored[node].index > mu_state_sequence(less) &&
-            sim->checks.stored[node].epoch >= mu_state_epoch_known(less->epoch)) ||
+            sim->checks.stored[node].epoch >= mu_state_epoch_known(epoch)) ||
            (state->proposal.is_present && !less->proposal.is_present &&
             state->proposal.index > mu_state_sequence(less));
 }
