@@ -39,6 +39,7 @@ NAMED = re.compile(r"\b(location|colocation|order|ticket|group|node|on|with|"
 KINDS = {"location", "colocation", "order", "ticket", "group"}
 # Seeds that had a false or evasive explanation, by cause.
 REGRESSIONS = (
+    1001002044,  # The finite scores of a dependent add up to -INFINITY.
     891001011,  # A colocation would split a group.
     892002896,  # A clone instance has an ignored failure.
     165814, 167254, 167261, 195913, 899407444,  # A stop is blocked.
@@ -106,6 +107,13 @@ def sum_of(reasons, is_promotion, without=()):
 def adds_up(score, reasons, is_promotion, without=()):
     """Finite scores can reach INFINITY in one order but not in another, and "why" lists the reasons of an
     instance before those that it has inherited. So the list may begin anywhere, unless a reason replaces the sum."""
+    counted = [one for one in reasons if one["promotion"] == is_promotion and one["kind"] not in without]
+    sums = [one for one in counted if one["kind"] == "dependent" and abs(one["score"]) == INFINITY]
+    # The reason for a dependent is a sum of finite scores, which can reach INFINITY although the total does not.
+    if len(sums) == 1 and abs(score) < INFINITY and \
+            all(abs(one["score"]) < INFINITY and not one["instead"] for one in counted if one is not sums[0]):
+        rest = score - sum(one["score"] for one in counted if one is not sums[0])
+        return abs(rest) >= INFINITY and (rest > 0) == (sums[0]["score"] > 0)
     starts = 1 if any(reason["instead"] for reason in reasons) else len(reasons) + 1
     return any(sum_of(reasons[start:] + reasons[:start], is_promotion, without) == score for start in range(starts))
 
