@@ -1457,6 +1457,16 @@ promotions_order(struct mu_sched *sched)
     }
 }
 
+/* Returns whether it has blocked an action, given that the queue was empty. */
+static bool
+all_dependents_block(struct mu_sched *sched)
+{
+    for (size_t i = sched->actions.count; i > 0; i--) {
+        colocate_block_dependents(sched, sched->actions.items[i - 1]);
+    }
+    return sched->queue.count > 0;
+}
+
 void
 mu_propagate_run(struct mu_sched *sched)
 {
@@ -1469,13 +1479,15 @@ mu_propagate_run(struct mu_sched *sched)
         first_make(sched, &sched->orderings.items[i]);
         ordering_expand(sched, &sched->orderings.items[i]);
     }
-    for (size_t i = sched->actions.count; i > 0; i--) {
-        colocate_block_dependents(sched, sched->actions.items[i - 1]);
-    }
+    (void)all_dependents_block(sched);
     mu_probe_order(sched);
     /* What cannot come up is known first: nothing is to be done for it. */
     sched->is_blocking_only = true;
     everything_update(sched);
+    /* A clone's start can be blocked before those of its instances, which notify no dependent. */
+    while (!(sched->flags & MU_SCHED_BARE) && all_dependents_block(sched)) {
+        queue_drain(sched);
+    }
     sched->is_blocking_only = false;
     everything_update(sched);
     /* A restored promotion can restart what is in flight, and a kept flight can imply a demotion. */
