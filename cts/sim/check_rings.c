@@ -96,8 +96,9 @@ has_received_more(const struct mu_sim *sim, uint32_t node, uint32_t other)
     const struct mu_state *state = mu_core_get_state(sim->nodes[node].core);
     const struct mu_state *less = mu_core_get_state(sim->nodes[other].core);
     /* One of two nodes learns nothing about its peer's disk in an epoch that it cannot commit. */
-    const uint64_t epoch =
-        mu_state_count_voters(less) == 2 && !less->is_complete ? less->complete_epoch : less->epoch;
+    const bool is_alone = mu_state_count_voters(less) == 2 && !less->is_complete &&
+                          mu_state_level(less) >= MU_FEATURE_MISSED_BOOT;
+    const uint64_t epoch = is_alone ? less->complete_epoch : less->epoch;
 
     return mu_state_sequence(state) > mu_state_sequence(less) ||
            (sim->checks.stored[node].index > mu_state_sequence(less) &&
