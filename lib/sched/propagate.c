@@ -1457,12 +1457,15 @@ promotions_order(struct mu_sched *sched)
     }
 }
 
-/* Returns whether it has blocked an action, given that the queue was empty. */
+/* Returns whether it has blocked an action, given that the queue was empty. An instance without a
+ * node is blocked from the start, and would be named as a cause that misleads. */
 static bool
-all_dependents_block(struct mu_sched *sched)
+placed_dependents_block(struct mu_sched *sched)
 {
     for (size_t i = sched->actions.count; i > 0; i--) {
-        colocate_block_dependents(sched, sched->actions.items[i - 1]);
+        if (sched->actions.items[i - 1]->node != MU_STATE_NONE) {
+            colocate_block_dependents(sched, sched->actions.items[i - 1]);
+        }
     }
     return sched->queue.count > 0;
 }
@@ -1479,13 +1482,15 @@ mu_propagate_run(struct mu_sched *sched)
         first_make(sched, &sched->orderings.items[i]);
         ordering_expand(sched, &sched->orderings.items[i]);
     }
-    (void)all_dependents_block(sched);
+    for (size_t i = sched->actions.count; i > 0; i--) {
+        colocate_block_dependents(sched, sched->actions.items[i - 1]);
+    }
     mu_probe_order(sched);
     /* What cannot come up is known first: nothing is to be done for it. */
     sched->is_blocking_only = true;
     everything_update(sched);
     /* A clone's start can be blocked before those of its instances, which notify no dependent. */
-    while (!(sched->flags & MU_SCHED_BARE) && all_dependents_block(sched)) {
+    while (!(sched->flags & MU_SCHED_BARE) && placed_dependents_block(sched)) {
         queue_drain(sched);
     }
     sched->is_blocking_only = false;
