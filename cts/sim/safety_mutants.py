@@ -15,7 +15,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent))
 from mutants import SOURCE, STEP_S, Edit, Mutant, main
 
 SAFETY = "lib/replica/safety.c"
-MESSAGES = 18  # The calls of mu_errbuf_set() that MUTANTS covers.
+MESSAGES = 19  # The calls of mu_errbuf_set() that MUTANTS covers.
 
 
 def mutant(test: str, old: str, new: str = "false") -> Mutant:
@@ -52,6 +52,7 @@ MUTANTS = [
     mutant("leave_with_task", "mu_safety_has_runs(state, node->id) && are_runs_awaited(state)"),
     mutant("leave_with_resource", "            is_stopped_at_shutdown(state, history, row->op.resource)"),
     mutant("leave_with_migration", "if (arrival) {", "if (false) {"),
+    mutant("leave_during_probe", "if (probe) {", "if (false) {"),
     mutant("leave_unprobed", "if (unseen) {", "if (false) {"),
 ]
 

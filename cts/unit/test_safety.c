@@ -29,7 +29,9 @@ configure(const char *property, const char *value)
         "<nvpair id='f' name='%s' value='%s'/></cluster_property_set></crm_config>"
         "<nodes><node id='1' uname='a'/><node id='2' uname='b'/></nodes><resources>"
         "<primitive id='remote' class='ocf' provider='pacemaker' type='remote'/>"
-        "<primitive id='web' " DUMMY "/><primitive id='free' " DUMMY "><meta_attributes id='m'>"
+        "<primitive id='web' " DUMMY "><meta_attributes id='w'>"
+        "<nvpair id='l' name='allow-migrate' value='true'/></meta_attributes></primitive>"
+        "<primitive id='free' " DUMMY "><meta_attributes id='m'>"
         "<nvpair id='r' name='requires' value='quorum'/></meta_attributes></primitive>"
         "<clone id='dbs'><meta_attributes id='n'><nvpair id='p' name='promotable' value='true'/>"
         "<nvpair id='x' name='clone-max' value='2'/></meta_attributes>"
@@ -396,6 +398,15 @@ START_TEST(leave_with_migration)
 }
 END_TEST
 
+START_TEST(leave_during_probe)
+{
+    launch(b, "free", MU_TASK_MONITOR);
+    expect(leave(), "");
+    state.pending_ops[0].op.resource = "web";
+    expect(leave(), "might be migrating");
+}
+END_TEST
+
 START_TEST(leave_unprobed)
 {
     expect(leave(), "");
@@ -442,6 +453,7 @@ main(void)
     tcase_add_test(tcase, leave_with_task);
     tcase_add_test(tcase, leave_with_resource);
     tcase_add_test(tcase, leave_with_migration);
+    tcase_add_test(tcase, leave_during_probe);
     tcase_add_test(tcase, leave_unprobed);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);

@@ -1201,9 +1201,9 @@ arrival_find(const struct mu_state *state, const struct mu_state_node *node, boo
     return NULL;
 }
 
-/* Returns a resource that might still be migrating away from another node, or null. After a restart
- * of all daemons, only the end of its probe on that node reveals such a migration. */
-static const char *
+/* Returns the probe of a resource that might still be migrating away from that node, or null. After
+ * a restart of all daemons, only the end of the probe reveals such a migration. */
+static const struct mu_pending_op *
 unreported_migration_find(const struct mu_state *state)
 {
     for (uint32_t i = 0; i < state->pending_ops_count; i++) {
@@ -1214,7 +1214,7 @@ unreported_migration_find(const struct mu_state *state)
             mu_value_bool(meta_of(state, mu_state_find_primitive(state->config, probe->op.resource),
                                   "allow-migrate"),
                           false)) {
-            return probe->op.resource;
+            return probe;
         }
     }
     return NULL;
@@ -1261,6 +1261,7 @@ mu_safety_may_leave(const struct mu_state *state,
 {
     const char *unseen = unseen_find(state, node);
     const char *arrival = arrival_find(state, node, true);
+    const struct mu_pending_op *probe = unreported_migration_find(state);
     const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
 
     for (uint32_t i = 0; i < state->pending_ops_count; i++) {
@@ -1293,9 +1294,15 @@ mu_safety_may_leave(const struct mu_state *state,
             return false;
         }
     }
-    arrival = arrival ? arrival : unreported_migration_find(state);
     if (arrival) {
         mu_errbuf_set(err, "resource \"%s\" might have migrated to the node", arrival);
+        return false;
+    }
+    if (probe) {
+        mu_errbuf_set(err,
+                      "resource \"%s\" is still being probed on another node, and might be "
+                      "migrating from there",
+                      probe->op.resource);
         return false;
     }
     if (unseen) {
