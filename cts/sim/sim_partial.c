@@ -6,9 +6,11 @@
 
 #include "base/array.h"
 #include "cts/sim/sim.h"
+#include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/removed.h"
 #include "replica/state.h"
+#include "replica/unproven.h"
 
 static const char *const names[MU_SIM_PARTIALS_MAX] = {"x0", "x1", "x2"};
 
@@ -196,6 +198,24 @@ is_unprobed_arrival(const struct mu_sim *sim, uint32_t node, const struct mu_exe
            mu_state_level(mu_core_get_state(sim->nodes[node].core)) < MU_FEATURE_KEEP_PRESUMED;
 }
 
+/* The cluster ignores the failed stop of a removed resource whose agent is not known to work, and
+ * tells the operator to check the node for leftovers; see replica/unproven.h. */
+static void
+note_abandonment(struct mu_sim *sim, uint32_t node, const struct mu_exec_request *effect)
+{
+    const struct mu_state *state = mu_core_get_state(sim->nodes[node].core);
+    const char *resource = effect->op.resource;
+    const struct mu_state_history *last = mu_evidence_find_last_op(state, node, resource);
+    uint32_t *mask =
+        &sim->partials.sites[find_site(sim, resource) - sim->partials.sites].leftover_mask;
+
+    *mask &= ~(1U << node);
+    if (strcmp(effect->op.name, "stop") == 0 && last && mu_unproven_is_listed(state, last) &&
+        mu_removed_is_unconfigured(state, resource)) {
+        *mask |= 1U << node;
+    }
+}
+
 enum mu_sim_presence
 mu_sim_partial_exec(struct mu_sim *sim, uint32_t node, const struct mu_exec_request *effect)
 {
@@ -214,6 +234,7 @@ mu_sim_partial_exec(struct mu_sim *sim, uint32_t node, const struct mu_exec_requ
         mu_sim_fail(sim, "S9: n%" PRIu32 " runs %s of %s without its parameters", node,
                     effect->op.name, effect->op.resource);
     }
+    note_abandonment(sim, node, effect);
     for (uint32_t agent = 0; agent < MU_SIM_PARTIAL_AGENTS; agent++) {
         if (strcmp(agents[agent].type, effect->type) == 0 &&
             site->installed_masks[agent] >> node & 1) {
@@ -269,6 +290,7 @@ mu_sim_partial_find_wrong(struct mu_sim *sim, const struct mu_sim_wishes *wishes
             is_wanted |= self->exists && !self->is_stopped && installed_mask >> node & 1 &&
                          node != wishes->standby && !sim->nodes[node].is_dead;
             active += sim->agents.instances[node][resource].is_active &&
+                      (self->exists || !(sim->partials.sites[i].leftover_mask >> node & 1)) &&
                       (is_tracked || installed_mask >> node & 1);
         }
         if (active != is_wanted && (self->exists || is_tracked)) {

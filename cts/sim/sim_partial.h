@@ -44,6 +44,8 @@ struct mu_sim_partial_site { /* For the whole run. Masks have a bit for each
                                 node. */
     uint32_t home_mask;
     uint32_t installed_masks[MU_SIM_PARTIAL_AGENTS];
+    /* Where the last operation was a stop whose failure the cluster ignores. */
+    uint32_t leftover_mask;
     bool is_undiscovered; /* Every version forbids probes outside 'home_mask'. */
     bool changes_agent;
     bool has_former_agent;
