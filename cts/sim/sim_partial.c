@@ -210,8 +210,8 @@ note_abandonment(struct mu_sim *sim, uint32_t node, const struct mu_exec_request
         &sim->partials.sites[find_site(sim, resource) - sim->partials.sites].leftover_mask;
 
     *mask &= ~(1U << node);
-    if (strcmp(effect->op.name, "stop") == 0 && last && mu_unproven_is_listed(state, last) &&
-        mu_removed_is_unconfigured(state, resource)) {
+    if (strcmp(effect->op.name, "stop") == 0 && last && strcmp(last->op.name, "start") != 0 &&
+        mu_unproven_is_listed(state, last) && mu_removed_is_unconfigured(state, resource)) {
         *mask |= 1U << node;
     }
 }
