@@ -168,21 +168,15 @@ gather_again(struct mu_core *core)
     core->membership.view_deadline = mu_instant_after(core->now, MU_VIEW_SILENCE_MS);
 }
 
-static void
-leave_view_and_gather(struct mu_core *core)
-{
-    core->phase = MU_CORE_GATHERING;
-    core->is_changed = true;
-    mu_outbox_reset(core);
-    mu_coordination_reset(core);
-    gather_again(core);
-}
-
 void
 mu_view_end_provisional(struct mu_core *core)
 {
     if (mu_provisional_is_active(core)) {
-        leave_view_and_gather(core);
+        core->phase = MU_CORE_GATHERING;
+        core->is_changed = true;
+        mu_outbox_reset(core);
+        mu_coordination_reset(core);
+        gather_again(core);
     }
 }
 
@@ -504,6 +498,19 @@ unsupported_report(struct mu_core *core, uint32_t node_id, uint32_t level)
     core->is_changed = true;
 }
 
+/* Returns whether this node is to tell the sender of 'hello' that a view exists. A node that waits
+ * out a late fencing admits nobody, but might be the last one with the state. */
+static bool
+must_wait_for_admission(struct mu_core *core, const struct mu_core_hello *hello)
+{
+    const uint32_t coordinator = mu_view_coordinator(core);
+
+    return coordinator == core->node_id
+               ? !mu_view_may_join(core, hello)
+               : coordinator == 0 && core->phase == MU_CORE_ACTIVE &&
+                     core->membership.synced_due.ms != 0 && !mu_view_is_of_member(core, hello);
+}
+
 void
 mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
               uint64_t incarnation, struct mu_span body)
@@ -544,8 +551,7 @@ mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
         core->membership.is_view_sent = false;
     } else if (mu_gather_is_overtaken(core)) {
         overtaken_yield(core);
-    } else if (mu_view_coordinator(core) == core->node_id &&
-               !mu_view_may_join(core, hello)) {
+    } else if (must_wait_for_admission(core, hello)) {
         view_remind(core);
     }
 }
@@ -1124,26 +1130,12 @@ is_nodelist_news(const struct mu_core *core)
     return is_news;
 }
 
-/* A node that waits out a late fencing cannot coordinate. If it is the last one with the state,
- * nobody would admit the daemons that return, and they would start from their disks. */
-static bool
-is_needed_as_source(const struct mu_core *core)
-{
-    return core->membership.synced_due.ms != 0 && mu_view_coordinator(core) == 0 &&
-           MU_ANY(hello, core->membership.hellos, core->membership.hellos_count,
-                  !mu_view_is_of_member(core, hello));
-}
-
 static void
 coordinator_consider(struct mu_core *core)
 {
     const struct mu_state *state = &core->state;
     bool is_due = core->membership.is_quorate != state->is_quorate;
 
-    if (is_needed_as_source(core)) {
-        leave_view_and_gather(core);
-        return;
-    }
     if (mu_view_coordinator(core) != core->node_id) {
         coordinator_watch(core);
         return;
