@@ -39,6 +39,7 @@ NAMED = re.compile(r"\b(location|colocation|order|ticket|group|node|on|with|"
 KINDS = {"location", "colocation", "order", "ticket", "group"}
 # Seeds that had a false or evasive explanation, by cause.
 REGRESSIONS = (
+    1005002904,  # An unmanaged instance exceeds clone-max in an opt-in cluster.
     1001002044,  # The finite scores of a dependent add up to -INFINITY.
     891001011,  # A colocation would split a group.
     892002896,  # A clone instance has an ignored failure.
@@ -183,6 +184,8 @@ class Case:
                 continue # The state of the node decides.
             if node["state"] and not node["possible"] and any(one["kind"] == "unmanaged" for one in node["reasons"]):
                 continue # No score moves an unmanaged instance, and "why" prints none for such a node.
+            if node["score"] == INFINITY and [one["kind"] for one in node["reasons"]] == ["unmanaged"]:
+                reasons = node["reasons"] # In an opt-in cluster, the node had no score that a ban could lower.
             if node["score"] is not None:
                 total = sum_of(reasons, False)
                 if not adds_up(node["score"], reasons, False):
