@@ -209,6 +209,8 @@ enum {
     MU_FEATURE_UNVERIFIABLE_STOP = 10,
     /* A node does not leave while another one probes a resource that can migrate. */
     MU_FEATURE_UNREPORTED_MIGRATION = 10,
+    /* A node that is down is not reachable, even before a view has removed it. */
+    MU_FEATURE_DOWN_MEMBER = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */

@@ -332,7 +332,9 @@ mu_state_is_reachable(const struct mu_state *state, uint32_t node_id)
 {
     const struct mu_state_node *executor = mu_state_find_executor(state, node_id);
 
-    return executor && mu_state_find_member(state, executor->id);
+    return executor && mu_state_find_member(state, executor->id) &&
+           (executor->state != MU_NODE_STATE_DOWN ||
+            mu_state_level(state) < MU_FEATURE_DOWN_MEMBER);
 }
 
 /* Returns the position in 'node_histories' that 'node_id' has or would get. */

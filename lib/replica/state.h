@@ -794,7 +794,8 @@ uint32_t mu_state_majority(const struct mu_state *state);
 const struct mu_state_node *mu_state_find_executor(const struct mu_state *state,
                                                    uint32_t node_id);
 
-/* Tells whether the executor of the node with 'node_id' is a member of the view. */
+/* Tells whether the executor of the node with 'node_id' is a member of the view, and is not down.
+ * A node that has shut down stays a member until the next view. */
 bool mu_state_is_reachable(const struct mu_state *state, uint32_t node_id);
 
 /* Returns the index of the node called 'name' in config->nodes, or
