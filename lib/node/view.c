@@ -499,16 +499,17 @@ unsupported_report(struct mu_core *core, uint32_t node_id, uint32_t level)
 }
 
 /* Returns whether this node is to tell the sender of 'hello' that a view exists. A node that waits
- * out a late fencing admits nobody, but might be the last one with the state. */
+ * out a late fencing admits no daemon, but might be the last one with the state. */
 static bool
-must_wait_for_admission(struct mu_core *core, const struct mu_core_hello *hello)
+is_reminder_owed(struct mu_core *core, const struct mu_core_hello *hello)
 {
     const uint32_t coordinator = mu_view_coordinator(core);
 
-    return coordinator == core->node_id
-               ? !mu_view_may_join(core, hello)
-               : coordinator == 0 && core->phase == MU_CORE_ACTIVE &&
-                     core->membership.synced_due.ms != 0 && !mu_view_is_of_member(core, hello);
+    if (coordinator == core->node_id) {
+        return !mu_view_may_join(core, hello);
+    }
+    return coordinator == 0 && core->phase == MU_CORE_ACTIVE &&
+           core->membership.synced_due.ms != 0 && !mu_view_is_of_member(core, hello);
 }
 
 void
@@ -551,7 +552,7 @@ mu_view_hello(struct mu_core *core, uint32_t node_id, uint32_t pid,
         core->membership.is_view_sent = false;
     } else if (mu_gather_is_overtaken(core)) {
         overtaken_yield(core);
-    } else if (must_wait_for_admission(core, hello)) {
+    } else if (is_reminder_owed(core, hello)) {
         view_remind(core);
     }
 }

@@ -4,7 +4,7 @@
 
 /* Repair: corrects the promotions and reloads that propagation has left inconsistent.
  *
- * Invariant: no function here makes an action runnable or unrunnable. Only propagate.h calls them,
+ * Invariant: no function here makes an action runnable or unrunnable. Only propagate.c calls them,
  * and it propagates again if an action has become required. */
 
 #include "sched/state.h"
