@@ -14,7 +14,8 @@
 
 enum {
     DELAY_MS_MIN = 5000,
-    DELAY_MS_MAX = 30000, /* A head start also delays the recovery from a real failure. */
+    DELAY_MS_UNTIMED = 15000, /* Slower devices, such as a cloud's, usually get a timeout. */
+    DELAY_MS_MAX = 30000,     /* A head start also delays the recovery from a real failure. */
     MARGIN_MS = 2000,
     FLAPPING_MS = 5 * 60 * 1000,
 };
@@ -235,6 +236,9 @@ head_start_ms(const struct mu_state *state, const struct mu_fence_race *race)
     }
     for (size_t i = 0; i < MU_COUNT(limits) && ms == 0; i++) {
         ms = mu_value_duration_ms(mu_device_param(&race->device, limits[i]), 0);
+    }
+    if (ms == 0) {
+        return DELAY_MS_UNTIMED;
     }
     if (ms > DELAY_MS_MAX - MARGIN_MS) {
         return DELAY_MS_MAX;
