@@ -136,6 +136,23 @@ START_TEST(texts_of_others_do_not_steer_the_terminal)
 }
 END_TEST
 
+START_TEST(node_that_was_rebooted_by_hand_is_not_called_fenced)
+{
+    const struct mu_muster_status_view view = {.width = 200};
+    json_t *status = load("fault-start");
+    struct mu_text_buffer text;
+
+    (void)json_object_set_new(json_array_get(json_object_get(status, "fencing"), 0), "device",
+                              json_string("the node has rejoined after a reboot"));
+    mu_text_buffer_init(&text, &arena);
+    mu_muster_status_render(status, &view, &text);
+    ck_assert_ptr_nonnull(
+        strstr(text.data, "fencing ended 10s ago: the node has rejoined after a reboot"));
+    ck_assert_ptr_null(strstr(text.data, "was fenced"));
+    json_decref(status);
+}
+END_TEST
+
 START_TEST(text_is_as_recorded)
 {
     struct mu_text_buffer text;
@@ -635,6 +652,7 @@ main(void)
     int failed;
 
     tcase_add_test(tcase, texts_of_others_do_not_steer_the_terminal);
+    tcase_add_test(tcase, node_that_was_rebooted_by_hand_is_not_called_fenced);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, text_is_as_recorded, 0,
                         (int)(sizeof(cases) / sizeof(cases[0])));

@@ -463,6 +463,7 @@ node_note(const struct page *page, const json_t *node)
         const json_t *one = json_array_get(fencing, i - 1);
         const char *target = mu_field_text(one, "target");
         const char *state = mu_field_text(one, "state");
+        const bool is_confirmed = mu_muster_status_is_confirmation(mu_field_text(one, "device"));
         const char *when;
         bool is_back;
 
@@ -482,7 +483,8 @@ node_note(const struct page *page, const json_t *node)
             break; /* History. */
         }
         mu_text_buffer_add(&note, "%s%s", note.length ? ", " : "",
-                           is_back                         ? "was fenced"
+                           is_back && is_confirmed         ? "fencing ended"
+                           : is_back                       ? "was fenced"
                            : strcmp(state, "done") == 0    ? "fenced"
                            : strcmp(state, "running") == 0 ? "being fenced"
                            : strcmp(state, "cancelled") == 0 ? "fencing cancelled"
