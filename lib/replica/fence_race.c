@@ -223,10 +223,11 @@ head_start_ms(const struct mu_state *state, const struct mu_fence_race *race)
 {
     static const char *const limits[] = {"pcmk_off_timeout", "pcmk_reboot_timeout"};
     const struct mu_config *config = state->config;
+    const bool may_race = state->is_split_pair || config->options.quorum_policy == MU_QUORUM_IGNORE;
     int64_t ms = 0;
 
-    if (mu_state_level(state) < MU_FEATURE_SLOW_DEVICE || race->device.resource == MU_CONFIG_NONE ||
-        race->is_lease) {
+    if (mu_state_level(state) < MU_FEATURE_SLOW_DEVICE || !may_race ||
+        race->device.resource == MU_CONFIG_NONE || race->is_lease) {
         return DELAY_MS_MIN;
     }
     for (uint32_t i = 0; i < config->devices_count; i++) {

@@ -632,6 +632,9 @@ visit_additions_0_5(struct mu_archive *archive, struct mu_state *state, bool is_
             }
         }
     }
+    if (is_own || level >= MU_FEATURE_SLOW_DEVICE) {
+        mu_archive_bool(archive, &state->is_split_pair);
+    }
 }
 
 /* Others get what all members speak; 'is_own' is all there is. */
