@@ -237,6 +237,8 @@ class FailingFencing(CheckTest):
         self.lab.cut("node2")
         self.lab.wait(lambda: self.tool("node", "clearstate", "node2", "--yes").returncode == 0,
                       "the confirmation is accepted")
+        self.assertIn("the last fencing of node2 failed", self.tool("check").stdout)
+        self.assertRegex(self.good("why", "node2"), r"fencing of node2 .*: ended: ")
 
         self.lab.cut("node1")
         self.lab.boot("node1")

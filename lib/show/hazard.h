@@ -21,7 +21,7 @@ struct mu_diagnostics mu_hazard_list(const struct mu_status_context *context,
                                      struct mu_arena *arena);
 
 /* Returns a new object with the fields "votes", "quorum_device", "faults", "fencing_checked" and,
- * after a drill, "drill". It needs no plan. */
+ * if they apply, "fencing_failed" and "drill". It needs no plan. */
 json_t *mu_hazard_build_audit_facts(const struct mu_status_context *context,
                                     struct mu_arena *arena);
 

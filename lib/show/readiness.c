@@ -87,7 +87,15 @@ static void
 fencing_assess(const json_t *cluster, struct result *result, struct mu_arena *arena)
 {
     const json_t *faults = json_object_get(cluster, "faults");
+    const char *failed = mu_field_text(cluster, "fencing_failed");
 
+    if (failed) {
+        state_escalate(result, STATE_UNKNOWN,
+                       mu_text_make(arena,
+                                    "the last fencing of %s failed; repair its fence device, and "
+                                    "test it with: muster node fence %s",
+                                    failed, failed));
+    }
     if (!mu_field_is_true(cluster, "fencing_checked")) {
         state_escalate(result, STATE_UNKNOWN, "not every node has passed a fence check");
     }

@@ -24,6 +24,7 @@
 #include "tools/common/client/live.h"
 #include "tools/common/client/snapshot.h"
 #include "tools/common/preview/plan_names.h"
+#include "tools/common/status/muster_status.h"
 #include "tools/common/status/self_fencing_text.h"
 #include "tools/common/status/status_cause.h"
 #include "tools/muster/balance/balance.h"
@@ -506,6 +507,7 @@ write_fencings(struct answer *answer, const char *node, const char *id)
     {
         const char *target = mu_field_text(one, "target");
         const char *action = mu_field_text(one, "action");
+        const char *device = mu_field_text(one, "device");
 
         if (!target || !action || strcmp(action, "on") == 0 ||
             !((node && strcmp(target, node) == 0) ||
@@ -513,7 +515,10 @@ write_fencings(struct answer *answer, const char *node, const char *id)
             continue;
         }
         mu_text_buffer_add(&answer->text, "  fencing of %s (%s) at %s: %s%s%s\n    cause: %s\n",
-                           target, action, mu_field_text(one, "asked"), mu_field_text(one, "state"),
+                           target, action, mu_field_text(one, "asked"),
+                           mu_muster_status_is_confirmation(device)
+                               ? mu_text_make(&answer->tool->arena, "ended: %s", device)
+                               : mu_field_text(one, "state"),
                            mu_field_is_true(one, "by_lease") ? " (by self-fencing)" : "",
                            mu_self_fencing_text_power_note(one),
                            mu_field_text_or(one, "cause", "not recorded"));
