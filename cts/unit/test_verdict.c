@@ -104,7 +104,7 @@ START_TEST(a_quorum_device_counts_only_where_it_votes)
     device_add(MU_VOTES_FFSPLIT, 1);
     ck_assert_str_eq(verdict()->text, "tolerates 1 node failure");
     voters[1].has_device_vote = false;
-    assert_refused("quorum would be lost without n1 (1 of 3 votes left)");
+    assert_refused("quorum would be lost without n1 (1 of 3 votes would remain)");
     ck_assert_ptr_null(verdict()->causes[1]);
     cluster(3, POWER WEB, "");
     device_add(MU_VOTES_LMS, 2);
@@ -119,7 +119,7 @@ START_TEST(unequal_votes_and_tie_breakers_single_out_a_node)
     cluster(3, POWER WEB, "");
     voters[2].votes = 2;
     votes.expected = 4;
-    assert_refused("quorum would be lost without n3 (2 of 4 votes left)");
+    assert_refused("quorum would be lost without n3 (2 of 4 votes would remain)");
     votes.tie_breaker = MU_VOTES_TIE_LOWEST;
     ck_assert_uint_eq(verdict()->tolerates, 1);
     votes.tie_breaker = MU_VOTES_TIE_HIGHEST;
@@ -129,7 +129,7 @@ START_TEST(unequal_votes_and_tie_breakers_single_out_a_node)
     votes.tie_breaker = MU_VOTES_TIE_LIST;
     votes.tie_ids = ids;
     votes.tie_ids_count = 3;
-    assert_refused("quorum would be lost without n2 (1 of 2 votes left)");
+    assert_refused("quorum would be lost without n2 (1 of 2 votes would remain)");
 }
 END_TEST
 

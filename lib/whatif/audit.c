@@ -553,7 +553,7 @@ recovery_fault(const struct trial *trial)
     }
     if (!snapshot->is_quorate) {
         return mu_text_make(
-            trial->arena, "quorum would be lost without %s (%u of %u votes left)",
+            trial->arena, "quorum would be lost without %s (%u of %u votes would remain)",
             lost_names_format(trial, trial->lost_count), trial->votes_left,
             votes->expected);
     }

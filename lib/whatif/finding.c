@@ -238,8 +238,8 @@ judge_race(const struct mu_finding_view *view, struct mu_diagnostics *findings)
         delays[0].is_capped || delays[1].is_capped
             ? "the fencing delay is the same for both nodes, so both might be "
               "powered off"
-            : "one node has a head start of 5 to 30 s, but both are powered off if the fence "
-              "device is slower than that");
+            : "one of them first waits 5 to 30 s, but both go down if the fence device needs "
+              "longer than that wait");
 }
 
 /* In a split, each node sees a connection differently, so replica/fence_race.c counts none. */
