@@ -348,6 +348,7 @@ class Soak:
             self.repository.back_up(primary := database.wait_for_redundancy())
             self.subscriber = Subscriber(database, directory, primary)
             self.subscriber.verify(primary)
+            self.subscriber.wait_for_slot_copies(primary)
         self.recover()
         self.database.execute(self.database.wait_for_redundancy(), "create table ballast (filler text)")
 

@@ -84,6 +84,13 @@ class Subscriber:
                 'host={ADDRESS} user=app keepalives_idle=1 keepalives_interval=1 tcp_user_timeout=2000'
                 publication everything with (failover)" """)
 
+    def wait_for_slot_copies(self, primary: str) -> None:
+        """The agents need a moment to notice a new slot. Until then, the standbys seem redundant."""
+        sql = "select slot_name from pg_replication_slots where synced and not temporary"
+        standbys = [node for node in self.database.lab.nodes if node != primary]
+        self.database.lab.wait(lambda: all("copy" in self.database.query(node, sql) for node in standbys),
+                               "each standby has a copy of the new slot", pause_s=0.5)
+
     def read_rows(self) -> list[str]:
         return self.database.as_postgres("client", f"{self.psql} -c 'table written'").split()
 
