@@ -137,8 +137,9 @@ class Guest:
 
     def qmp(self, command: str, **arguments: object) -> str:
         with self.monitor("qmp", WAIT_S) as link:
-            print(json.dumps({"execute": command, "arguments": arguments}), file=link, flush=True)
-            return link.readline().strip()
+            print(json.dumps({"execute": command, "arguments": arguments, "id": command}), file=link, flush=True)
+            # Events can precede the reply, and QEMU can drop the command of a client that has left.
+            return next((line.strip() for line in link if json.loads(line).get("id") == command), "")
 
     def watch_reset(self, seconds: float) -> Callable[[], Optional[float]]:
         """Returns a function that waits for the next reset, and returns its time on the host's
