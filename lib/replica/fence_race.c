@@ -14,7 +14,7 @@
 
 enum {
     DELAY_MS_MIN = 5000,
-    DELAY_MS_UNTIMED = 15000, /* Slower devices, such as a cloud's, usually get a timeout. */
+    DELAY_MS_UNTIMED = 15000, /* A slower device needs pcmk_reboot_timeout. */
     DELAY_MS_MAX = 30000,     /* A head start also delays the recovery from a real failure. */
     MARGIN_MS = 2000,
     FLAPPING_MS = 5 * 60 * 1000,
