@@ -182,10 +182,10 @@ class Case:
                     node["score"],
                     self.scores.get(("primitive", instance, name))):
                 continue # The state of the node decides.
-            if node["state"] and not node["possible"] and any(one["kind"] == "unmanaged" for one in node["reasons"]):
-                continue # No score moves an unmanaged instance, and "why" prints none for such a node.
-            if node["score"] == INFINITY and [one["kind"] for one in node["reasons"]] == ["unmanaged"]:
-                reasons = node["reasons"] # In an opt-in cluster, the node had no score that a ban could lower.
+            if self.root.find(".//nvpair[@name='symmetric-cluster'][@value='false']") is not None and \
+                    [one["kind"] for one in node["reasons"]] == ["unmanaged"] and node["score"] == INFINITY:
+                # In an opt-in cluster, the node had no score that the ban for clone-max could lower.
+                reasons = [one for one in reasons if one["kind"] != "clone-max"]
             if node["score"] is not None:
                 total = sum_of(reasons, False)
                 if not adds_up(node["score"], reasons, False):
