@@ -4,7 +4,8 @@
 
     sudo MUSTER_TREE=DIR cts/chaos/ageing.py
 
-The exit status is 0 only if the memory, and the CPU time of a status after a change, are within 25 %.
+The exit status is 0 only if the memory, and the CPU time of a status after a change, are within 25 %,
+and no aged daemon was restarted during the run.
 """
 
 import argparse
@@ -16,7 +17,7 @@ import time
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../lab")
-from lab import DUMMY, Lab, kernel  # noqa: E402
+from lab import DUMMY, Lab, LabError, kernel  # noqa: E402
 
 RATIO_MAX = 1.25
 SAMPLES = 60
@@ -50,6 +51,13 @@ def measure_memory_mb(pid: int) -> float:
     return sum(map(int, re.findall(r"Rss(?:Anon|File):\s*(\d+)", kernel.read_text(f"/proc/{pid}/status")))) / 1000
 
 
+def check_not_restarted(lab: Lab, first_pids: dict[str, int]) -> None:
+    """The lab restarts a daemon that has crashed, and such a daemon would pass because it is young."""
+    for node, pid in first_pids.items():
+        if find_daemon(lab, node) != pid:
+            raise LabError(f"musterd on {node} was restarted during the run; see its log for the cause")
+
+
 def compare(lab: Lab) -> bool:
     """The daemons take turns, so that the load of the machine affects all alike."""
     *aged, fresh = lab.nodes
@@ -79,9 +87,12 @@ def main() -> int:
         lab.muster("node1", "--wait", "configure", "load", "update", "-", text="".join(
             f"primitive web{number} {DUMMY} op monitor interval=5s\n" for number in range(10))
             + "primitive power stonith:fence_lab\nlocation home web0 inf: node1\n")
+        first_pids = {node: find_daemon(lab, node) for node in lab.nodes[:-1]}
         for day in range(options.days):
             lab.run(lab.nodes[day % 3], "sh", "-ec", f"PATH=/usr/libexec/muster/pcmk:$PATH day={day}; {DAY}")
-        return 0 if compare(lab) else 1
+        is_within_limit = compare(lab)
+        check_not_restarted(lab, first_pids)
+        return 0 if is_within_limit else 1
 
 
 if __name__ == "__main__":
