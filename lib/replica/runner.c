@@ -93,7 +93,6 @@ flight_adopt(struct mu_apply *apply, uint32_t index)
 /* What is under way, as far as the limits count it. */
 struct load {
     uint32_t on_node;
-    uint32_t in_batch;
     bool is_busy; /* With the resource of the action itself. */
 };
 
@@ -143,6 +142,18 @@ is_suspended(const struct mu_state *state, uint32_t index)
     return flight->sequence != 0 && !mu_state_find_executor(state, flight->node_id);
 }
 
+static bool
+is_batch_full(const struct mu_state *state)
+{
+    const int32_t limit = state->config ? state->config->options.batch_limit : 0;
+    int32_t count = 0;
+
+    for (uint32_t i = 0; count < limit && i < state->pending_ops_count; i++) {
+        count += state->pending_ops[i].remote_id == 0 && !is_suspended(state, i);
+    }
+    return limit > 0 && count >= limit;
+}
+
 /* A limit that somebody has set counts an operation for as long as it runs. The
  * one that holds by itself only keeps bursts off the processors: what has been
  * under way for a while waits for something else, and must not make the
@@ -157,9 +168,6 @@ load_measure(const struct mu_state *state, const struct mu_state_action *action,
         mu_state_is_probe(action) || mu_state_level(state) < MU_FEATURE_PROBE_SETS;
     struct load load = {0};
 
-    for (uint32_t i = 0; options->batch_limit > 0 && i < state->pending_ops_count; i++) {
-        load.in_batch += state->pending_ops[i].remote_id == 0 && !is_suspended(state, i);
-    }
     while (node && (flight = mu_state_next_pending_op(state, node, flight))) {
         bool is_fresh = released_ms(state, flight) + FRESH_MS > state->time_ms &&
                         (counts_probes || flight->task != MU_TASK_MONITOR || flight->op.interval_ms > 0);
@@ -276,9 +284,7 @@ limit_find(const struct mu_state *state, const struct mu_state_action *action)
         node_limit = (uint32_t)options->node_action_limit;
     }
     load = load_measure(state, action, options);
-    if ((options->batch_limit > 0 &&
-         load.in_batch >= (uint32_t)options->batch_limit) ||
-        load.on_node >= (node_limit > 0 ? node_limit : 1)) {
+    if (load.on_node >= (node_limit > 0 ? node_limit : 1) || is_batch_full(state)) {
         return LIMIT_FULL;
     }
     if (action->task == MU_TASK_MIGRATE_TO && options->migration_limit > 0 &&
@@ -694,7 +700,7 @@ set_probe_release(struct mu_apply *apply, uint32_t position)
         probe = *set;
         probe.node_id = state->nodes[position].id;
         limit = limit_find(state, &probe);
-        if (limit == LIMIT_FULL || state->nodes[position].executor_id == 0) {
+        if (limit == LIMIT_FULL) {
             return false;
         }
         if (limit == LIMIT_NONE && mu_safety_may_release(state, &probe, &err)) {
@@ -717,6 +723,7 @@ static void
 set_probes_release(struct mu_apply *apply)
 {
     struct mu_state *state = apply->state;
+    bool is_full;
 
     if (state->probe_sets_count == 0 || state->is_plan_dropped) {
         return;
@@ -725,8 +732,12 @@ set_probes_release(struct mu_apply *apply)
         apply->has_new_probe_set = false;
         all_queues_mark(state);
     }
+    /* With a batch-limit all nodes are due after every result, so none is visited in vain. */
+    is_full = is_batch_full(state);
     MU_NODE_SET_FOREACH(i, &state->due) {
-        while (i < state->nodes_count && state->nodes[i].is_remote && set_probe_release(apply, i)) {
+        while (!is_full && i < state->nodes_count && state->nodes[i].is_remote &&
+               state->nodes[i].executor_id != 0 && set_probe_release(apply, i)) {
+            is_full = is_batch_full(state);
         }
     }
 }
