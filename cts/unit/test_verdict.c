@@ -202,6 +202,19 @@ START_TEST(a_past_loop_counts_as_long_as_its_failures)
 }
 END_TEST
 
+START_TEST(a_failed_fencing_leaves_the_tolerance_unverified)
+{
+    const struct mu_audit_facts facts = {.votes = &votes, .fencing_failed = "n2"};
+    const struct mu_verdict *found;
+
+    cluster(3, POWER WEB, "");
+    found = mu_verdict_make(&arena, mu_audit_make_with(&arena, snapshot, &facts), NULL);
+    ck_assert(found->is_unverified);
+    ck_assert_str_eq(found->text,
+                     "tolerates 1 node failure (unverified: the last fencing of n2 failed)");
+}
+END_TEST
+
 START_TEST(an_untested_standby_matters_only_without_another)
 {
     cluster(3, POWER WEB, _i ? HOME BAN("web", "n3") : HOME);
@@ -271,6 +284,7 @@ main(void)
     tcase_add_test(tests, fencing_and_disks_must_work);
     tcase_add_test(tests, only_wanted_services_count);
     tcase_add_test(tests, the_service_behind_an_address_is_unverified);
+    tcase_add_test(tests, a_failed_fencing_leaves_the_tolerance_unverified);
     tcase_add_test(tests, a_past_loop_counts_as_long_as_its_failures);
     tcase_add_loop_test(tests, an_untested_standby_matters_only_without_another, 0, 2);
     tcase_add_test(tests, a_retry_is_reported_but_is_no_tolerance);

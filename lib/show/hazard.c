@@ -595,5 +595,6 @@ mu_hazard_read_audit_facts(const json_t *object, struct mu_arena *arena)
                                    count,
                                    number_get(json_object_get(object, "votes"), "links"),
                                    obstacles.items,
-                                   (uint32_t)obstacles.count};
+                                   (uint32_t)obstacles.count,
+                                   text_get(object, "fencing_failed", arena)};
 }

@@ -44,6 +44,7 @@ struct mu_audit_facts {
     uint32_t links_count; /* Corosync's; 0: unknown. */
     const struct mu_audit_obstacle *obstacles;
     uint32_t obstacles_count;
+    const char *fencing_failed; /* A node whose last fencing its device has failed, or null. */
 };
 
 enum mu_audit_kind {

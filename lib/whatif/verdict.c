@@ -243,6 +243,23 @@ untested_describe(struct mu_arena *arena, struct search *search, uint32_t tolera
                         count > 1 ? mu_text_make(arena, ", and %u more", count - 1) : "");
 }
 
+/* Returns why 'tolerates' might be too high, or null. */
+static const char *
+doubt_describe(struct mu_arena *arena, struct search *search, uint32_t tolerates)
+{
+    const struct mu_audit *audit = search->audit;
+    const char *untested = untested_describe(arena, search, tolerates);
+    const char *address = checked_address_find(audit);
+
+    if (audit->facts.fencing_failed && audit->snapshot->config->options.fencing_enabled) {
+        return mu_text_make(arena, "the last fencing of %s failed", audit->facts.fencing_failed);
+    }
+    if (untested || !address) {
+        return untested;
+    }
+    return mu_text_make(arena, "the service behind %s is checked on one node only", address);
+}
+
 const char *
 mu_verdict_format_no_tolerance(struct mu_arena *arena, const char *cause)
 {
@@ -257,7 +274,6 @@ mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit, const bool
     const char **causes = mu_arena_new(arena, const char *, count);
     struct search search = {
         .audit = audit, .known = known, .online = mu_arena_new(arena, uint32_t, count)};
-    const char *address = checked_address_find(audit);
     const char *cause;
     const char *doubt;
 
@@ -270,10 +286,7 @@ mu_verdict_make(struct mu_arena *arena, const struct mu_audit *audit, const bool
            tolerates_n_node_losses(arena, &search, verdict->tolerates + 1)) {
         verdict->tolerates++;
     }
-    doubt = cause ? NULL : untested_describe(arena, &search, verdict->tolerates);
-    if (!cause && !doubt && address) {
-        doubt = mu_text_make(arena, "the service behind %s is checked on one node only", address);
-    }
+    doubt = cause ? NULL : doubt_describe(arena, &search, verdict->tolerates);
     mu_arena_done(&search.scratch);
     verdict->text = cause ? mu_verdict_format_no_tolerance(arena, cause)
                           : mu_text_make(arena, "tolerates %u node failure%s%s", verdict->tolerates,

@@ -22,7 +22,7 @@ struct mu_verdict {
                            node alone is not tolerated. Null where it is, and
                            for a node that is not online. */
     bool has_fault;            /* Something is down, blocked or unclean already. */
-    bool is_unverified;        /* 'tolerates' assumes a service that no standby checks. */
+    bool is_unverified;        /* 'tolerates' relies on an untested standby or device. */
 };
 
 /* Returns the verdict on the cluster of 'audit', on 'arena'. 'known' is null,

@@ -283,7 +283,7 @@ mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
                         "Number of node failures that the cluster tolerates",
                         mu_field_number(cluster, "tolerates"));
         mu_metric_gauge(text, "muster_tolerance_unverified",
-                        "Whether the failure tolerance assumes a service that no standby checks",
+                        "Whether the failure tolerance relies on an untested standby or fence device",
                         mu_field_is_true(cluster, "tolerance_unverified"));
     }
     if (json_is_object(device)) {
