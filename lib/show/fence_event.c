@@ -57,6 +57,12 @@ mu_fence_event_find_failure(const struct mu_state *state, const struct mu_state_
     return failed;
 }
 
+bool
+mu_fence_event_is_confirmation(const char *device)
+{
+    return device && strchr(device, ' ');
+}
+
 void
 mu_fence_event_describe(const struct mu_state_fence *fence, const char *target, bool is_first,
                         char *text, size_t size)
@@ -70,8 +76,7 @@ mu_fence_event_describe(const struct mu_state_fence *fence, const char *target, 
     /* Else the reason is that of an earlier attempt. */
     bool has_failed = fence->state == MU_FENCE_PAUSING && *fence->reason;
     bool has_cause = is_first && *fence->cause;
-    /* A confirmation is stored as a sentence in place of the device. */
-    bool is_confirmed = strchr(fence->device, ' ');
+    bool is_confirmed = mu_fence_event_is_confirmation(fence->device);
     bool is_by_lease = fence->is_by_lease || strcmp(fence->device, MU_LEASE_DEVICE) == 0;
     const char *progress = fence->is_by_lease && strcmp(fence->action, "off") == 0
                                ? "succeeded, but the node might only have been reset"

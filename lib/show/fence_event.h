@@ -22,6 +22,10 @@ const struct mu_state_fence *mu_fence_event_find_failure(const struct mu_state *
                                                          uint32_t attempt,
                                                          struct mu_arena *scratch);
 
+/* Returns whether the device of a fencing, which may be null, is a confirmation. Every release
+ * stores and reports that as a sentence in place of the id, and an id has no space. */
+bool mu_fence_event_is_confirmation(const char *device);
+
 /* Writes the text of an event. Only the first event of a fencing has its cause. Not every attempt
  * gets an event for its start, so the attempts are numbered. */
 void mu_fence_event_describe(const struct mu_state_fence *fence, const char *target, bool is_first,

@@ -12,6 +12,7 @@
 #include "replica/fence.h"
 #include "replica/old_reason.h"
 #include "show/failures.h"
+#include "show/fence_event.h"
 #include "show/links.h"
 #include "show/machine.h"
 #include "show/self_fencing.h"
@@ -213,7 +214,8 @@ has_ended_after_device_failure(const struct mu_state_fence *fence)
 {
     const enum mu_failure_code code = fence->failure.code;
 
-    return (fence->state == MU_FENCE_CANCELLED || strchr(fence->device, ' ')) && *fence->reason &&
+    return (fence->state == MU_FENCE_CANCELLED || mu_fence_event_is_confirmation(fence->device)) &&
+           *fence->reason &&
            (code == MU_FAILURE_TEXT || code == MU_FAILURE_TIMEOUT || code == MU_FAILURE_EXIT_CODE);
 }
 

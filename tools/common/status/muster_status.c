@@ -8,6 +8,7 @@
 #include "base/steps.h"
 #include "base/time.h"
 #include "base/vec.h"
+#include "show/fence_event.h"
 #include "tools/common/cli/field.h"
 #include "tools/common/cli/table.h"
 #include "tools/common/status/load_text.h"
@@ -463,7 +464,7 @@ node_note(const struct page *page, const json_t *node)
         const json_t *one = json_array_get(fencing, i - 1);
         const char *target = mu_field_text(one, "target");
         const char *state = mu_field_text(one, "state");
-        const bool is_confirmed = mu_muster_status_is_confirmation(mu_field_text(one, "device"));
+        const bool is_confirmed = mu_fence_event_is_confirmation(mu_field_text(one, "device"));
         const char *when;
         bool is_back;
 

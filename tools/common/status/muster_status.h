@@ -11,7 +11,6 @@
 
 #include <jansson.h>
 #include <stdbool.h>
-#include <string.h>
 
 #include "base/text.h"
 
@@ -40,14 +39,6 @@ void mu_muster_status_line_write(const json_t *status,
 
 /* Exit status of muster status: 0 healthy, 1 degraded, 2 outage. */
 int mu_muster_status_exit(const json_t *status);
-
-/* Tells whether the field "device" of a fencing holds a user's confirmation, which is a
- * sentence, instead of an id. */
-static inline bool
-mu_muster_status_is_confirmation(const char *device)
-{
-    return device && strchr(device, ' ');
-}
 
 /* Returns "quorate" or 'lacking'. Before a cold start, when Corosync might well have
  * quorum, returns "waiting for n2, n3". */

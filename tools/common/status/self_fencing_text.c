@@ -3,8 +3,8 @@
 
 #include "base/seconds.h"
 #include "base/text.h"
+#include "show/fence_event.h"
 #include "tools/common/cli/field.h"
-#include "tools/common/status/muster_status.h"
 
 static const json_t *
 summary_get(const json_t *status)
@@ -125,5 +125,5 @@ mu_self_fencing_text_method(const json_t *fencing, struct mu_arena *arena)
         return "";
     }
     return mu_text_make(arena, "%s%s",
-                        mu_muster_status_is_confirmation(device) ? ": " : " with device ", device);
+                        mu_fence_event_is_confirmation(device) ? ": " : " with device ", device);
 }

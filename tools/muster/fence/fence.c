@@ -12,6 +12,7 @@
 #include "base/seconds.h"
 #include "base/time.h"
 #include "guard/test_record.h"
+#include "show/fence_event.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/error.h"
 #include "tools/common/cli/field.h"
@@ -282,7 +283,7 @@ print_history_entry(const json_t *row)
     } else {
         print_field_if_set(
             row, "device",
-            mu_muster_status_is_confirmation(mu_field_text(row, "device")) ? ", " : ", device ",
+            mu_fence_event_is_confirmation(mu_field_text(row, "device")) ? ", " : ", device ",
             "");
     }
     print_field_if_set(row, "by", ", executed by ", "");

@@ -14,6 +14,7 @@
 #include "explain/why_bundle.h"
 #include "model/config_bundle.h"
 #include "model/names.h"
+#include "show/fence_event.h"
 #include "show/replication.h"
 #include "tools/common/cli/arguments.h"
 #include "tools/common/cli/field.h"
@@ -516,7 +517,7 @@ write_fencings(struct answer *answer, const char *node, const char *id)
         }
         mu_text_buffer_add(&answer->text, "  fencing of %s (%s) at %s: %s%s%s\n    cause: %s\n",
                            target, action, mu_field_text(one, "asked"),
-                           mu_muster_status_is_confirmation(device)
+                           mu_fence_event_is_confirmation(device)
                                ? mu_text_make(&answer->tool->arena, "ended: %s", device)
                                : mu_field_text(one, "state"),
                            mu_field_is_true(one, "by_lease") ? " (by self-fencing)" : "",
