@@ -229,9 +229,8 @@ judge_race(const struct mu_finding_view *view, struct mu_diagnostics *findings)
     mu_finding_add(
         findings, MU_SEVERITY_WARNING, "pcmk_delay_base",
         mu_text_make(findings->arena,
-                     "use a quorum device, or delay the fencing of %s to give "
-                     "it time to power off the other node first: muster "
-                     "resource param %s set pcmk_delay_base %s:%llds",
+                     "use a quorum device, or delay the fencing of %s by more than a fencing "
+                     "takes, for example: muster resource param %s set pcmk_delay_base %s:%llds",
                      names[first], delays[first].device, names[first],
                      (long long)(delays[first].ms / 1000 + HEAD_START_S)),
         "fence race: in a network split, each node fences the other; %s",
