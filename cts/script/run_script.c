@@ -33,6 +33,7 @@
  *   warnings               shows the reported split brains, postponements, unknown remote nodes
  *                          and saved jobs
  *   fencings               shows the fencing history
+ *   unfenceable            shows a node whose last fencing has failed
  *   reconnect NODE         its daemon loses Corosync, and has it back at once
  *   kill-corosync NODE     its Corosync dies, and does not return
  *   damage NODE            its disk cannot be read any more
@@ -101,6 +102,7 @@
 #include "replica/safety.h"
 #include "replica/state.h"
 #include "sched/damper.h"
+#include "show/fence_event.h"
 
 enum { WORDS_MAX = 16, SCRIPT_SIZE_MAX = 1 << 20, SETTLE_S = 120 };
 
@@ -490,6 +492,15 @@ show_fencings(const struct script *script)
                 target ? target->name : "(removed)", fence->device, words[fence->state],
                 fence->is_by_lease ? " by lease" : "", *fence->reason ? "; " : "", fence->reason);
     }
+}
+
+static void
+show_unfenceable(const struct script *script)
+{
+    const struct mu_state *state = state_of_any(script->sim);
+    const char *name = state ? mu_fence_event_find_failed_target(state) : NULL;
+
+    fprintf(script->out, "  %s\n", name ? name : "none");
 }
 
 static void
@@ -973,6 +984,8 @@ play_line(struct script *script, char *line)
         revise(script, words);
     } else if (is_command(words, count, "fencings", 1)) {
         show_fencings(script);
+    } else if (is_command(words, count, "unfenceable", 1)) {
+        show_unfenceable(script);
     } else if (is_command(words, count, "degraded", 1)) {
         show_degraded(script);
     } else if (is_command(words, count, "failures", 1)) {

@@ -741,6 +741,8 @@ mu_fence_begin(struct mu_apply *apply, uint32_t target_id,
         fence->action = "off";
     }
     fence->target_incarnation = target ? target->incarnation : 0;
+    fence->was_member = mu_state_level(state) >= MU_FEATURE_SLOW_DEVICE &&
+                        mu_state_find_member(state, target_id);
     if (mu_state_level(state) >= MU_FEATURE_RULES_0_3) {
         fence->cause = mu_state_text(state, mu_state_get_meta(action, MU_FENCE_CAUSE));
     }
@@ -1041,6 +1043,7 @@ mu_fence_result(struct mu_apply *apply, const struct mu_body_result *body)
         end_date(apply, body);
         return;
     }
+    fence->has_device_failed = mu_state_level(apply->state) >= MU_FEATURE_SLOW_DEVICE;
     attempt_fail(apply, fence, result_classify(&body->result));
 }
 

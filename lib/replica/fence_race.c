@@ -204,12 +204,48 @@ longest_ms(const struct mu_state *state, const char *device)
     return row ? row->newest_ms : 0;
 }
 
-/* An agent is much faster if its target is off already, so only the longest time counts. */
+/* Returns how long the slowest fencing with any device has taken, or 0. */
+static int64_t
+slowest_ms(const struct mu_state *state)
+{
+    const struct mu_config *config = state->config;
+    int64_t ms = 0;
+
+    for (uint32_t i = 0; i < config->devices_count; i++) {
+        const int64_t device_ms = longest_ms(state, config->resources[config->devices[i]].id);
+
+        ms = device_ms > ms ? device_ms : ms;
+    }
+    return ms;
+}
+
+/* Returns how long a fencing with 'device' is assumed to take until one has been timed. */
+static int64_t
+assumed_ms(const struct mu_params_context *device)
+{
+    const int64_t off_ms = mu_value_duration_ms(mu_device_param(device, "pcmk_off_timeout"), 0);
+    const int64_t reboot_ms =
+        mu_value_duration_ms(mu_device_param(device, "pcmk_reboot_timeout"), 0);
+    const int64_t ms = off_ms > reboot_ms ? off_ms : reboot_ms;
+
+    return ms > 0 ? ms : DELAY_MS_UNTIMED - MARGIN_MS;
+}
+
+/* An agent is much faster if its target is off already. So only the longest time counts, and the
+ * fencing of a lost node can only lengthen the head start. */
 void
 mu_fence_race_measure(struct mu_state *state, const struct mu_state_fence *fence, int64_t exec_ms)
 {
-    if (mu_state_level(state) >= MU_FEATURE_SLOW_DEVICE && mu_state_count_voters(state) == 2 &&
-        strcmp(fence->action, "on") != 0 && exec_ms > longest_ms(state, fence->device)) {
+    struct mu_params_context device = {.config = state->config, .now_ms = state->wall_ms};
+
+    if (mu_state_level(state) < MU_FEATURE_SLOW_DEVICE || mu_state_count_voters(state) != 2 ||
+        !state->config || strcmp(fence->action, "on") == 0 ||
+        exec_ms <= longest_ms(state, fence->device)) {
+        return;
+    }
+    device.resource = mu_config_find_resource(state->config, fence->device);
+    if (fence->was_member || slowest_ms(state) > 0 ||
+        (device.resource != MU_CONFIG_NONE && exec_ms > assumed_ms(&device))) {
         mu_state_measure(state, &(struct mu_state_duration){.name = fence->device,
                                                             .task = MU_TASK_FENCE_OFF,
                                                             .newest_ms = exec_ms});
@@ -217,30 +253,20 @@ mu_fence_race_measure(struct mu_state *state, const struct mu_state_fence *fence
 }
 
 /* Returns how long the other node can need to power this one off: what the slowest device has
- * taken, or else what this node's device is allowed. */
+ * taken, or else what this node's device is assumed to take. */
 static int64_t
 head_start_ms(const struct mu_state *state, const struct mu_fence_race *race)
 {
-    static const char *const limits[] = {"pcmk_off_timeout", "pcmk_reboot_timeout"};
-    const struct mu_config *config = state->config;
-    const bool may_race = state->is_split_pair || config->options.quorum_policy == MU_QUORUM_IGNORE;
-    int64_t ms = 0;
+    const bool may_race =
+        state->is_split_pair || state->config->options.quorum_policy == MU_QUORUM_IGNORE;
+    int64_t ms;
 
     if (mu_state_level(state) < MU_FEATURE_SLOW_DEVICE || !may_race ||
         race->device.resource == MU_CONFIG_NONE || race->is_lease) {
         return DELAY_MS_MIN;
     }
-    for (uint32_t i = 0; i < config->devices_count; i++) {
-        const int64_t device_ms = longest_ms(state, config->resources[config->devices[i]].id);
-
-        ms = device_ms > ms ? device_ms : ms;
-    }
-    for (size_t i = 0; i < MU_COUNT(limits) && ms == 0; i++) {
-        ms = mu_value_duration_ms(mu_device_param(&race->device, limits[i]), 0);
-    }
-    if (ms == 0) {
-        return DELAY_MS_UNTIMED;
-    }
+    ms = slowest_ms(state);
+    ms = ms > 0 ? ms : assumed_ms(&race->device);
     if (ms > DELAY_MS_MAX - MARGIN_MS) {
         return DELAY_MS_MAX;
     }

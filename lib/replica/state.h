@@ -239,6 +239,8 @@ struct mu_state_fence {
                                After a proof: when a device's agent that still
                                runs is cancelled; 0: none runs. */
     bool is_by_lease;       /* DONE, and proven by the target's lease alone. */
+    bool was_member;        /* The target, when the fencing was requested; so it had power. */
+    bool has_device_failed; /* In any attempt. */
 };
 
 enum {

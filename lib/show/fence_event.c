@@ -63,6 +63,36 @@ mu_fence_event_is_confirmation(const char *device)
     return device && strchr(device, ' ');
 }
 
+static bool
+has_fenced(const struct mu_state_fence *fence)
+{
+    return fence->state == MU_FENCE_DONE && strcmp(fence->action, "on") != 0 &&
+           !mu_fence_event_is_confirmation(fence->device);
+}
+
+static bool
+has_ended_after_device_failure(const struct mu_state_fence *fence)
+{
+    return fence->has_device_failed && strcmp(fence->action, "on") != 0 &&
+           (fence->state == MU_FENCE_DONE || fence->state == MU_FENCE_CANCELLED);
+}
+
+const char *
+mu_fence_event_find_failed_target(const struct mu_state *state)
+{
+    for (uint32_t i = 0; i < state->fences_count; i++) {
+        const struct mu_state_fence *fence = &state->fences[i];
+        const struct mu_state_node *target = mu_state_find_node(state, fence->target_id);
+
+        if (target && has_ended_after_device_failure(fence) &&
+            !MU_ANY(later, fence, state->fences_count - i,
+                    later->target_id == fence->target_id && has_fenced(later))) {
+            return target->name;
+        }
+    }
+    return NULL;
+}
+
 void
 mu_fence_event_describe(const struct mu_state_fence *fence, const char *target, bool is_first,
                         char *text, size_t size)

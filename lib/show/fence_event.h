@@ -26,6 +26,10 @@ const struct mu_state_fence *mu_fence_event_find_failure(const struct mu_state *
  * stores and reports that as a sentence in place of the id, and an id has no space. */
 bool mu_fence_event_is_confirmation(const char *device);
 
+/* A device can pass its checks and still fail to switch the power. Returns the name of a node
+ * that a device has failed to fence, and that no device or lease has fenced since; or null. */
+const char *mu_fence_event_find_failed_target(const struct mu_state *state);
+
 /* Writes the text of an event. Only the first event of a fencing has its cause. Not every attempt
  * gets an event for its start, so the attempts are numbered. */
 void mu_fence_event_describe(const struct mu_state_fence *fence, const char *target, bool is_first,

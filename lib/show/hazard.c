@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "base/array.h"
 #include "base/field.h"
 #include "base/text.h"
 #include "base/vec.h"
@@ -206,42 +205,6 @@ node_faults_collect(const struct mu_status_context *context, const struct mu_sta
         }
     }
     return found;
-}
-
-/* Returns whether a device has failed in 'fence', which then ended without a device or a lease. */
-static bool
-has_ended_after_device_failure(const struct mu_state_fence *fence)
-{
-    const enum mu_failure_code code = fence->failure.code;
-
-    return (fence->state == MU_FENCE_CANCELLED || mu_fence_event_is_confirmation(fence->device)) &&
-           *fence->reason &&
-           (code == MU_FAILURE_TEXT || code == MU_FAILURE_TIMEOUT || code == MU_FAILURE_EXIT_CODE);
-}
-
-static bool
-is_last_fencing(const struct mu_state *state, const struct mu_state_fence *fence)
-{
-    return strcmp(fence->action, "on") != 0 &&
-           !MU_ANY(later, state->fences, state->fences_count,
-                   later->target_id == fence->target_id && later->op_id > fence->op_id &&
-                       strcmp(later->action, "on") != 0);
-}
-
-/* A device can pass its checks and still fail to switch the power. Returns the name of a node
- * whose last fencing has shown that, or null. */
-static const char *
-failed_fencing_find(const struct mu_state *state)
-{
-    for (uint32_t i = 0; i < state->fences_count; i++) {
-        const struct mu_state_fence *fence = &state->fences[i];
-        const struct mu_state_node *target = mu_state_find_node(state, fence->target_id);
-
-        if (target && has_ended_after_device_failure(fence) && is_last_fencing(state, fence)) {
-            return target->name;
-        }
-    }
-    return NULL;
 }
 
 /* ---- Votes --------------------------------------------------------------- */
@@ -560,7 +523,7 @@ mu_hazard_build_audit_facts(const struct mu_status_context *context, struct mu_a
     return json_pack("{s:o?, s:o?, s:o, s:b, s:s*, s:o*}", "votes",
                      json_deep_copy(context->readings.votes), "quorum_device", device, "faults",
                      faults, "fencing_checked", is_checked, "fencing_failed",
-                     context->state ? failed_fencing_find(context->state) : NULL, "drill",
+                     context->state ? mu_fence_event_find_failed_target(context->state) : NULL, "drill",
                      json_deep_copy(context->readings.drill));
 }
 
