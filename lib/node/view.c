@@ -396,8 +396,6 @@ view_send(struct mu_core *core, struct mu_body_view *view)
     view->nodelist_count = core->nodelist_count;
     view->ring_nodes = core->membership.ring_nodes;
     view->ring_nodes_count = core->membership.ring_nodes_count;
-    /* No other daemon receives such a view, so an older release need not understand it. */
-    view->is_split_pair = core->is_two_node && view->ring_nodes_count == 1;
     view->doubted_nodes = mu_arena_new(&core->scratch, uint32_t, MU_MEMBERS_COUNT_MAX + 1);
     doubted_nodes_list(core, view);
     if (may_have_been_fenced(core) &&

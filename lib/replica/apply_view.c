@@ -407,7 +407,6 @@ mu_apply_view(struct mu_apply *apply, const struct mu_body_view *view)
         }
     }
     members_replace(apply, view, is_new_epoch);
-    state->is_split_pair = view->is_split_pair && mu_state_level(state) >= MU_FEATURE_SLOW_DEVICE;
     mu_apply_remote_on_new_view(apply, view, epoch_before, was_quorate);
     if (was_paused) {
         mu_apply_link_fencing_resumed(apply);

@@ -98,14 +98,11 @@ mu_body_view(struct mu_archive *archive, struct mu_body_view *body)
     MU_ARCHIVE_LIST(archive, body->members, body->members_count, member_visit);
     MU_ARCHIVE_LIST(archive, body->nodelist, body->nodelist_count, node_visit);
     MU_ARCHIVE_LIST(archive, body->ring_nodes, body->ring_nodes_count, mu_archive_u32);
-    if (mu_archive_more(archive, body->was_away || body->is_split_pair)) {
+    if (mu_archive_more(archive, body->was_away)) {
         mu_archive_bool(archive, &body->was_away);
     }
-    if (mu_archive_more(archive, body->doubted_nodes_count > 0 || body->is_split_pair)) {
+    if (mu_archive_more(archive, body->doubted_nodes_count > 0)) {
         MU_ARCHIVE_LIST(archive, body->doubted_nodes, body->doubted_nodes_count, mu_archive_u32);
-    }
-    if (mu_archive_more(archive, body->is_split_pair)) {
-        mu_archive_bool(archive, &body->is_split_pair);
     }
 }
 

@@ -85,7 +85,6 @@ struct mu_body_view {
     bool was_away; /* The source, from the group: others may have gone on without it. */
     uint32_t *doubted_nodes; /* Down in the state, but not in a later epoch. Needs 'was_away'. */
     uint32_t doubted_nodes_count;
-    bool is_split_pair; /* Corosync uses two_node, and the other node is not in the ring. */
 };
 
 struct mu_body_exclude {

@@ -257,12 +257,10 @@ mu_fence_race_measure(struct mu_state *state, const struct mu_state_fence *fence
 static int64_t
 head_start_ms(const struct mu_state *state, const struct mu_fence_race *race)
 {
-    const bool may_race =
-        state->is_split_pair || state->config->options.quorum_policy == MU_QUORUM_IGNORE;
     int64_t ms;
 
-    if (mu_state_level(state) < MU_FEATURE_SLOW_DEVICE || !may_race ||
-        race->device.resource == MU_CONFIG_NONE || race->is_lease) {
+    if (mu_state_level(state) < MU_FEATURE_SLOW_DEVICE || race->device.resource == MU_CONFIG_NONE ||
+        race->is_lease) {
         return DELAY_MS_MIN;
     }
     ms = slowest_ms(state);

@@ -2,7 +2,8 @@
 #ifndef MU_REPLICA_FENCE_RACE_H
 #define MU_REPLICA_FENCE_RACE_H
 
-/* Decides which of two nodes fences first in a split, in which both have quorum.
+/* Decides which of two nodes fences first in a split, in which both have quorum. That is possible
+ * even with a quorum device: Corosync can count the device's old vote until its next poll.
  *
  * Invariant: both nodes remember the same state, so they agree on which of them waits, for the head
  * start as for priority-fencing-delay. Configured delays that differ replace the head start on both

@@ -447,7 +447,6 @@ struct mu_state {
     bool had_quorum;
     bool is_complete;         /* Enough promises: configuration may change. */
     bool is_forced;           /* This view may be complete without a majority. */
-    bool is_split_pair;       /* The other of two nodes might have kept quorum too. */
     uint64_t version;         /* Counts what matters to the scheduler. */
     uint64_t next_op_id;
     int32_t next_call_id;

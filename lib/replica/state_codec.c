@@ -633,7 +633,6 @@ visit_additions_0_5(struct mu_archive *archive, struct mu_state *state, bool is_
         }
     }
     if (is_own || level >= MU_FEATURE_SLOW_DEVICE) {
-        mu_archive_bool(archive, &state->is_split_pair);
         for (uint32_t i = 0; i < state->fences_count; i++) {
             mu_archive_bool(archive, &state->fences[i].was_member);
             mu_archive_bool(archive, &state->fences[i].has_device_failed);
