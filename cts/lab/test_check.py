@@ -238,6 +238,7 @@ class FailingFencing(CheckTest):
         self.lab.wait(lambda: self.tool("node", "clearstate", "node2", "--yes").returncode == 0,
                       "the confirmation is accepted")
         self.assertIn("the last fencing of node2 failed", self.tool("check").stdout)
+        self.assertRegex(self.tool("status").stdout, r"node2 .* offline +fencing ended ")
         self.assertRegex(self.good("why", "node2"), r"fencing of node2 .*: ended: ")
 
         self.lab.cut("node1")

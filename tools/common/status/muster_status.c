@@ -464,7 +464,8 @@ node_note(const struct page *page, const json_t *node)
         const json_t *one = json_array_get(fencing, i - 1);
         const char *target = mu_field_text(one, "target");
         const char *state = mu_field_text(one, "state");
-        const bool is_confirmed = mu_fence_event_is_confirmation(mu_field_text(one, "device"));
+        const bool is_confirmed = mu_field_text_equals(one, "state", "done") &&
+                                  mu_fence_event_is_confirmation(mu_field_text(one, "device"));
         const char *when;
         bool is_back;
 
@@ -484,7 +485,7 @@ node_note(const struct page *page, const json_t *node)
             break; /* History. */
         }
         mu_text_buffer_add(&note, "%s%s", note.length ? ", " : "",
-                           is_back && is_confirmed         ? "fencing ended"
+                           is_confirmed                    ? "fencing ended"
                            : is_back                       ? "was fenced"
                            : strcmp(state, "done") == 0    ? "fenced"
                            : strcmp(state, "running") == 0 ? "being fenced"
