@@ -344,7 +344,7 @@ readiness_print(const json_t *readiness)
 
         mu_output_format("  %-13s  %-7s  %s%s%s\n", mu_field_text(one, "area"),
                          mu_field_text(one, "state"), mu_field_text(one, "text"),
-                         command ? "; run: " : "", command ? command : "");
+                         command ? "; for details, run: " : "", command ? command : "");
     }
     mu_output_line("");
 }
