@@ -87,7 +87,7 @@ class Check(CheckTest):
     def test_a_node_that_is_away_is_said_to_be_unknown(self):
         def is_missed():
             findings = self.findings()
-            return self.told(findings, "the node is unclean") or self.told(findings, "not a cluster member")
+            return self.told(findings, "the node is unclean") or self.told(findings, "it is offline")
 
         self.lab.cut("node3")
         self.lab.wait(lambda: self.lab.members("node1") == ["node1", "node2"],

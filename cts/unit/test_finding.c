@@ -341,7 +341,7 @@ START_TEST(a_machine_without_an_answer_is_not_taken_for_sound)
     machines[0].is_member = machines[0].has_answered = false;
     machines[1].has_answered = false;
     judge();
-    ck_assert_int_eq(told("a", "not a cluster member"), 1);
+    ck_assert_int_eq(told("a", "it is offline"), 1);
     ck_assert_int_eq(told("b", "did not respond"), 1);
     machines[0].is_remote = machines[0].is_unclean = true;
     judge();

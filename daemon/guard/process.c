@@ -81,7 +81,9 @@ mu_guardd_process_protect(void)
     int error = mu_file_write_oom_score("-1000");
 
     if (error) {
-        mu_log(MU_TRACE_WARNING, "cannot exempt muster-guard from the OOM killer: %s",
+        mu_log(MU_TRACE_WARNING,
+               "cannot exempt muster-guard from the OOM killer: %s; a lack of memory can reset "
+               "this node; run the guard with CAP_SYS_RESOURCE",
                strerror(-error));
     }
     /* Under a limit, locking future pages would let an allocation fail. */

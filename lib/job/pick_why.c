@@ -371,7 +371,8 @@ wide_job_explain(const struct question *question)
     if (suitable < job->parts) {
         return mu_text_make(question->arena,
                             "needs %" PRIu32 " nodes, but only %" PRIu32
-                            " are online, selected and large enough",
+                            " can run it; the others are unavailable, excluded by the job's "
+                            "options, or too small for its tasks",
                             job->parts, suitable);
     }
     if ((at_once > 0 && at_once < job->parts) ||

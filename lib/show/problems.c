@@ -289,7 +289,8 @@ add_cluster(struct report *report)
                                ? "musterd is shutting down"
                            : sight->phase == MU_CORE_OFFLINE
                                ? "this node is not connected to Corosync"
-                               : "this node is waiting to join the cluster",
+                               : "this node is waiting to join the cluster, so this status might "
+                                 "be outdated",
                 .detail =
                     "this normally takes a few seconds; if it persists, run \"muster status\" on "
                     "another node, and here: corosync-cfgtool -s"});

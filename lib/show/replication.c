@@ -56,7 +56,7 @@ state_problem_add(struct mu_diagnostics *list, const struct mu_replication *repl
 
     problem_add(list, replica, MU_REPLICATION_MARK_STATE, message)->detail =
         replica->is_rejoining && replica->state > MU_REPLICATION_ASYNC
-            ? "the resource agent brings the standby up to date"
+            ? "the standby catches up automatically once it can follow a primary"
             : mu_text_make(list->arena, "for the state of all instances, run: muster why %s",
                            replica->id);
 }

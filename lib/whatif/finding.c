@@ -586,7 +586,7 @@ judge_presence(const struct mu_machine *machine, struct mu_diagnostics *findings
     } else if (!machine->is_member) {
         mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node,
                        "start the node, then run \"muster check\" again",
-                       "the node was not checked: it is not a cluster member");
+                       "the node was not checked: it is offline");
     } else if (!machine->has_answered) {
         mu_finding_add(findings, MU_SEVERITY_WARNING, machine->node,
                        "run \"journalctl -u musterd\" on the node",

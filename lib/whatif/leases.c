@@ -495,13 +495,13 @@ mu_leases_advise_on_watchdog(enum mu_guard_timing timing, int64_t failover_ms,
     }
     return (struct mu_leases_advice){
         mu_text_make(arena,
-                     "the watchdog %s, so a failover allows for twice its timeout and "
-                     "takes %s%s",
+                     "the watchdog %s, so a failover takes longer (%s)%s",
                      is_late ? "fired late in its test" : "is untested",
                      mu_seconds_format(arena, failover_ms),
-                     is_late ? "" : "; if it does not fire, a hung node's resources can run twice"),
+                     is_late ? "" : "; if the watchdog fails to reset a hung node, its resources "
+                                    "can run twice"),
         is_late ? "for a faster failover, set another \"watchdog\" in muster.conf, such as "
                   "i6300esb in a QEMU guest"
-                : "to test it, which resets the node, drain the node and run on another one: "
-                  "muster fence check --watchdog NODE"};
+                : "drain the node, because the test resets it; then, from another node, run "
+                  "\"muster fence check --watchdog NODE\" with the drained node's name"};
 }

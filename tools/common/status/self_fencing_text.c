@@ -32,7 +32,7 @@ mu_self_fencing_text_armed_count(const json_t *status, struct mu_arena *arena)
     return mu_text_make(
         arena, "%lld of %lld armed%s%s", armed, online,
         fenceable < armed
-            ? mu_text_make(arena, " (but the cluster cannot currently rely on it for %lld of them)",
+            ? mu_text_make(arena, " (but %lld of them could not be fenced if lost now)",
                            armed - fenceable)
             : "",
         unknown > 0 ? mu_text_make(arena, ", %lld unknown", unknown) : "");
