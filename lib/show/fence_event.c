@@ -57,12 +57,6 @@ mu_fence_event_find_failure(const struct mu_state *state, const struct mu_state_
     return failed;
 }
 
-bool
-mu_fence_event_is_confirmation(const char *device)
-{
-    return device && strchr(device, ' ');
-}
-
 static bool
 has_fenced(const struct mu_state_fence *fence)
 {

@@ -4,6 +4,8 @@
 
 /* Fence event: describes the progress of a fencing for the event history. */
 
+#include <string.h>
+
 #include "replica/state.h"
 
 /* How far a fencing was at its previous event; all zeros before the first. */
@@ -24,7 +26,11 @@ const struct mu_state_fence *mu_fence_event_find_failure(const struct mu_state *
 
 /* Returns whether the device of a fencing, which may be null, is a confirmation. Every release
  * stores and reports that as a sentence in place of the id, and an id has no space. */
-bool mu_fence_event_is_confirmation(const char *device);
+static inline bool
+mu_fence_event_is_confirmation(const char *device)
+{
+    return device && strchr(device, ' ');
+}
 
 /* A device can pass its checks and still fail to switch the power. Returns the name of a node
  * that a device has failed to fence, and that no device or lease has fenced since; or null. */
