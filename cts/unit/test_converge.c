@@ -31,6 +31,10 @@ static struct mu_arena arena;
 #define PREFERENCE \
     "<rsc_location id='home' rsc='fs'><rule id='r' score='500'>" \
     "<expression id='e' attribute='home' operation='defined'/></rule></rsc_location>"
+#define PROMOTABLE "<clone id='dbs'>" META("dbs", "promotable", "true") PRIMITIVE("db", "") "</clone>"
+#define PROMOTED_WITHOUT_WEB \
+    "<rsc_location id='l' rsc='dbs' role='Promoted' node='n1' score='10'/>" \
+    "<rsc_colocation id='apart' rsc='dbs' rsc-role='Promoted' with-rsc='web' score='-INFINITY'/>"
 #define ONLINE "in_ccm='true' crmd='online' join='member' expected='member'"
 
 enum {
@@ -46,6 +50,8 @@ enum {
     CROWDED,
     ATTRACTED,
     TRIANGLE,
+    PROMOTED_APART,
+    PROMOTED_NEAR,
     PLANS_MAX = 16
 };
 
@@ -66,6 +72,10 @@ static const struct {
     [TRIANGLE] = {PRIMITIVE("a", "") PRIMITIVE("b", "") PRIMITIVE("c", ""),
                   WITH("a", "b", "INFINITY") WITH("b", "c", "INFINITY")
                       WITH("c", "a", "-INFINITY")},
+    [PROMOTED_APART] = {PRIMITIVE("web", "") PROMOTABLE, PROMOTED_WITHOUT_WEB},
+    [PROMOTED_NEAR] = {PRIMITIVE("web", "") PROMOTABLE, PROMOTED_WITHOUT_WEB
+                       "<rsc_colocation id='near' rsc='web' with-rsc='dbs' "
+                       "with-rsc-role='Promoted' score='1000'/>"},
     [CONTRADICTION] = {PRIMITIVE("db", CPU("db", "3")) PRIMITIVE("web", ""),
                        WITH("web", "db", "INFINITY") WITH("db", "web", "INFINITY")},
     [CAPACITY] = {PRIMITIVE("db", CPU("db", "2"))
@@ -157,12 +167,13 @@ END_TEST
 
 START_TEST(only_a_violated_colocation_is_reported)
 {
+    static const int obeyed_then_violated[] = {CROWDED, TRIANGLE, PROMOTED_APART, PROMOTED_NEAR};
     const struct mu_plan *plan =
-        mu_annotate_plan(&arena, settle(cluster_make(_i ? TRIANGLE : CROWDED, false), false), 0);
+        mu_annotate_plan(&arena, settle(cluster_make(obeyed_then_violated[_i], false), false), 0);
     const bool is_reported =
         MU_ANY(one, plan->warnings, plan->warnings_count, strstr(*one, "colocations conflict"));
 
-    ck_assert_int_eq(is_reported, _i);
+    ck_assert_int_eq(is_reported, _i % 2);
 }
 END_TEST
 
@@ -309,7 +320,7 @@ main(void)
     tcase_add_loop_test(tcase, a_restraint_prevents_no_evacuation, 0, SHAPES);
     tcase_add_loop_test(tcase, a_prerequisite_moves_after_its_restless_dependent_has_stopped, 0,
                         GUEST);
-    tcase_add_loop_test(tcase, only_a_violated_colocation_is_reported, 0, 2);
+    tcase_add_loop_test(tcase, only_a_violated_colocation_is_reported, 0, 4);
     tcase_add_test(tcase, futile_restarts_become_rarer_until_one_succeeds);
     tcase_add_loop_test(tcase, a_new_cause_ends_a_delay, 0, CAUSES);
     tcase_add_test(tcase, an_interrupted_migration_to_an_unprobed_node_continues);

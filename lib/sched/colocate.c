@@ -836,17 +836,54 @@ mu_colocate_group(struct mu_sched *sched, struct mu_sched_resource *group)
     }
 }
 
-/* Returns the node on which the cluster will run a primitive, or the head of a group; or none. */
+/* Returns the node on which the cluster will run a primitive, or the head of a group, in 'role';
+ * or none. */
 static uint32_t
-chosen_node_of(struct mu_sched_resource *resource)
+chosen_node_of(const struct mu_sched_resource *resource, enum mu_role role)
 {
     if (resource == binding_group_of(resource) && resource->children_count > 0) {
         resource = resource->children[0];
     }
     return resource->kind == MU_RESOURCE_PRIMITIVE && resource->is_managed &&
-                   resource->next_role > MU_ROLE_STOPPED && !mu_state_clone_of(resource)
+                   resource->next_role > MU_ROLE_STOPPED &&
+                   (role == MU_ROLE_UNKNOWN || role == resource->next_role)
                ? resource->assigned
                : MU_STATE_NONE;
+}
+
+static bool
+is_placed_on(const struct mu_sched_resource *resource, enum mu_role role, uint32_t node)
+{
+    return node != MU_STATE_NONE &&
+           (mu_state_is_clone(resource) ? MU_ANY(child, resource->children, resource->children_count,
+                                                 chosen_node_of(*child, role) == node)
+                                        : chosen_node_of(resource, role) == node);
+}
+
+static bool
+shares_node(const struct mu_colocation *one)
+{
+    const struct mu_sched_resource *dependent = one->dependent;
+
+    if (!mu_state_is_clone(dependent)) {
+        return is_placed_on(one->primary, one->primary_role,
+                            chosen_node_of(dependent, one->dependent_role));
+    }
+    return MU_ANY(child, dependent->children, dependent->children_count,
+                  is_placed_on(one->primary, one->primary_role,
+                               chosen_node_of(*child, one->dependent_role)));
+}
+
+/* With clones or roles, a dependent can be alone for reasons other than a conflict. */
+static bool
+is_separated(const struct mu_colocation *one)
+{
+    const uint32_t dependent = chosen_node_of(one->dependent, MU_ROLE_UNKNOWN);
+    const uint32_t primary = chosen_node_of(one->primary, MU_ROLE_UNKNOWN);
+
+    return dependent != MU_STATE_NONE && primary != MU_STATE_NONE && dependent != primary &&
+           one->dependent_role == MU_ROLE_UNKNOWN && one->primary_role == MU_ROLE_UNKNOWN &&
+           !mu_state_clone_of(one->dependent) && !mu_state_clone_of(one->primary);
 }
 
 void
@@ -854,20 +891,16 @@ mu_colocate_warn_of_conflicts(struct mu_sched *sched)
 {
     for (size_t i = 0; i < sched->colocations.count; i++) {
         const struct mu_colocation *one = sched->colocations.items[i];
-        const uint32_t dependent = chosen_node_of(one->dependent);
-        const uint32_t primary = chosen_node_of(one->primary);
 
-        if (abs(one->score) >= MU_SCORE_INFINITY && dependent != MU_STATE_NONE &&
-            primary != MU_STATE_NONE && !one->attribute &&
-            one->dependent_role == MU_ROLE_UNKNOWN && one->primary_role == MU_ROLE_UNKNOWN &&
-            (dependent == primary) != (one->score > 0)) {
+        if (abs(one->score) >= MU_SCORE_INFINITY && !one->attribute &&
+            (one->score > 0 ? is_separated(one) : shares_node(one))) {
             mu_explain_warn(
                 sched, mu_text_make(sched->arena,
-                                    "mandatory colocations conflict, so colocation \"%s\" is "
+                                    "colocations conflict, so the mandatory colocation \"%s\" is "
                                     "ignored: resources \"%s\" and \"%s\" are placed on %s; "
                                     "correct the colocations of these resources",
                                     one->id, one->dependent->id, one->primary->id,
-                                    dependent == primary ? "the same node" : "different nodes"));
+                                    one->score < 0 ? "the same node" : "different nodes"));
             return;
         }
     }
