@@ -57,11 +57,17 @@ mu_fence_event_find_failure(const struct mu_state *state, const struct mu_state_
     return failed;
 }
 
+/* Returns whether a device or a lease has fenced the target of the fencing at 'index', then or
+ * later. */
 static bool
-has_fenced(const struct mu_state_fence *fence)
+is_fenced_since(const struct mu_state *state, uint32_t index)
 {
-    return fence->state == MU_FENCE_DONE && strcmp(fence->action, "on") != 0 &&
-           !mu_fence_event_is_confirmation(fence->device);
+    const struct mu_state_fence *first = &state->fences[index];
+
+    return MU_ANY(fence, first, state->fences_count - index,
+                  fence->target_id == first->target_id && fence->state == MU_FENCE_DONE &&
+                      strcmp(fence->action, "on") != 0 &&
+                      !mu_fence_event_is_confirmation(fence->device));
 }
 
 static bool
@@ -78,9 +84,7 @@ mu_fence_event_find_failed_target(const struct mu_state *state)
         const struct mu_state_fence *fence = &state->fences[i];
         const struct mu_state_node *target = mu_state_find_node(state, fence->target_id);
 
-        if (target && has_ended_after_device_failure(fence) &&
-            !MU_ANY(later, fence, state->fences_count - i,
-                    later->target_id == fence->target_id && has_fenced(later))) {
+        if (target && has_ended_after_device_failure(fence) && !is_fenced_since(state, i)) {
             return target->name;
         }
     }

@@ -523,8 +523,8 @@ mu_hazard_build_audit_facts(const struct mu_status_context *context, struct mu_a
     return json_pack("{s:o?, s:o?, s:o, s:b, s:s*, s:o*}", "votes",
                      json_deep_copy(context->readings.votes), "quorum_device", device, "faults",
                      faults, "fencing_checked", is_checked, "fencing_failed",
-                     context->state ? mu_fence_event_find_failed_target(context->state) : NULL, "drill",
-                     json_deep_copy(context->readings.drill));
+                     context->state ? mu_fence_event_find_failed_target(context->state) : NULL,
+                     "drill", json_deep_copy(context->readings.drill));
 }
 
 struct mu_audit_facts

@@ -494,12 +494,12 @@ mu_leases_advise_on_watchdog(enum mu_guard_timing timing, int64_t failover_ms,
         return (struct mu_leases_advice){0};
     }
     return (struct mu_leases_advice){
-        mu_text_make(arena,
-                     "the watchdog %s, so a failover takes longer (%s)%s",
+        mu_text_make(arena, "the watchdog %s, so a failover is slower and takes %s%s",
                      is_late ? "fired late in its test" : "is untested",
                      mu_seconds_format(arena, failover_ms),
-                     is_late ? "" : "; if the watchdog fails to reset a hung node, its resources "
-                                    "can run twice"),
+                     is_late ? ""
+                             : "; if the watchdog fails to reset a hung node, its resources "
+                               "can run twice"),
         is_late ? "for a faster failover, set another \"watchdog\" in muster.conf, such as "
                   "i6300esb in a QEMU guest"
                 : "drain the node, because the test resets it; then, from another node, run "

@@ -282,9 +282,10 @@ mu_metrics_live_add_status(const json_t *status, struct mu_text_buffer *text)
         mu_metric_gauge(text, "muster_tolerated_node_failures",
                         "Number of node failures that the cluster tolerates",
                         mu_field_number(cluster, "tolerates"));
-        mu_metric_gauge(text, "muster_tolerance_unverified",
-                        "Whether the failure tolerance relies on an untested standby or fence device",
-                        mu_field_is_true(cluster, "tolerance_unverified"));
+        mu_metric_gauge(
+            text, "muster_tolerance_unverified",
+            "Whether the failure tolerance relies on an untested standby or fence device",
+            mu_field_is_true(cluster, "tolerance_unverified"));
     }
     if (json_is_object(device)) {
         mu_metric_gauge(text, "muster_quorum_device_voting",

@@ -283,8 +283,7 @@ print_history_entry(const json_t *row)
     } else {
         print_field_if_set(
             row, "device",
-            mu_fence_event_is_confirmation(mu_field_text(row, "device")) ? ", " : ", device ",
-            "");
+            mu_fence_event_is_confirmation(mu_field_text(row, "device")) ? ", " : ", device ", "");
     }
     print_field_if_set(row, "by", ", executed by ", "");
     if (mu_field_number(row, "attempt") > 1) {
