@@ -220,9 +220,9 @@ mu_view_quorum(struct mu_core *core, const struct mu_event_quorum *event)
         mu_crash_loop_request_retry(core);
         if (event->linked_count > 1) {
             mu_core_trace(core, MU_TRACE_WARNING, MU_TOPIC_VIEW,
-                          "this partition has no quorum: Corosync has links to %u of %u nodes, "
-                          "but too few of them are members; if this persists, run "
-                          "\"corosync-quorumtool -s\" on each node",
+                          "this partition has too few votes for quorum (Corosync's links reach %u "
+                          "of %u nodes); if this persists, compare the members that "
+                          "\"corosync-quorumtool -s\" lists on each node",
                           event->linked_count, core->nodelist_count);
         }
     }

@@ -257,6 +257,11 @@ level_settle(struct mu_state *state)
             state->fences[i].is_by_lease = false;
         }
     }
+    if (mu_state_level(state) < MU_FEATURE_SLOW_DEVICE) {
+        for (uint32_t i = 0; i < state->fences_count; i++) {
+            state->fences[i].was_member = state->fences[i].has_device_failed = false;
+        }
+    }
     if (mu_state_level(state) < MU_FEATURE_CONFIRMED_OFF) {
         for (uint32_t i = 0; i < state->nodes_count; i++) {
             state->nodes[i].is_confirmed_off = false;

@@ -232,7 +232,8 @@ assumed_ms(const struct mu_params_context *device)
 }
 
 /* An agent is much faster if its target is off already. So only the longest time counts, and the
- * fencing of a lost node can only lengthen the head start. */
+ * fencing of a lost node can only lengthen the head start. After a failed attempt, a member might
+ * be off too. */
 void
 mu_fence_race_measure(struct mu_state *state, const struct mu_state_fence *fence, int64_t exec_ms)
 {
@@ -244,7 +245,7 @@ mu_fence_race_measure(struct mu_state *state, const struct mu_state_fence *fence
         return;
     }
     device.resource = mu_config_find_resource(state->config, fence->device);
-    if (fence->was_member || slowest_ms(state) > 0 ||
+    if ((fence->was_member && !fence->has_device_failed) || longest_ms(state, fence->device) > 0 ||
         (device.resource != MU_CONFIG_NONE && exec_ms > assumed_ms(&device))) {
         mu_state_measure(state, &(struct mu_state_duration){.name = fence->device,
                                                             .task = MU_TASK_FENCE_OFF,
@@ -253,7 +254,7 @@ mu_fence_race_measure(struct mu_state *state, const struct mu_state_fence *fence
 }
 
 /* Returns how long the other node can need to power this one off: what the slowest device has
- * taken, or else what this node's device is assumed to take. */
+ * taken. If this node's device has not been timed, it can also take its assumed time. */
 static int64_t
 head_start_ms(const struct mu_state *state, const struct mu_fence_race *race)
 {
@@ -264,7 +265,10 @@ head_start_ms(const struct mu_state *state, const struct mu_fence_race *race)
         return DELAY_MS_MIN;
     }
     ms = slowest_ms(state);
-    ms = ms > 0 ? ms : assumed_ms(&race->device);
+    if (longest_ms(state, state->config->resources[race->device.resource].id) == 0 &&
+        assumed_ms(&race->device) > ms) {
+        ms = assumed_ms(&race->device);
+    }
     if (ms > DELAY_MS_MAX - MARGIN_MS) {
         return DELAY_MS_MAX;
     }

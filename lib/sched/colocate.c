@@ -896,9 +896,9 @@ mu_colocate_warn_of_conflicts(struct mu_sched *sched)
             (one->score > 0 ? is_separated(one) : shares_node(one))) {
             mu_explain_warn(
                 sched, mu_text_make(sched->arena,
-                                    "colocations conflict, so the mandatory colocation \"%s\" is "
-                                    "ignored: resources \"%s\" and \"%s\" are placed on %s; "
-                                    "correct the colocations of these resources",
+                                    "the mandatory colocation \"%s\" is ignored: resources \"%s\" "
+                                    "and \"%s\" are placed on %s; this usually means that "
+                                    "colocations conflict, so correct those of both resources",
                                     one->id, one->dependent->id, one->primary->id,
                                     one->score < 0 ? "the same node" : "different nodes"));
             return;

@@ -212,7 +212,7 @@ judge_race(const struct mu_finding_view *view, struct mu_diagnostics *findings)
 
     if (view->quorum && !view->quorum->is_two_node &&
         config->options.quorum_policy != MU_QUORUM_IGNORE) {
-        return; /* At most one side keeps quorum. */
+        return; /* Both sides are rarely quorate, and the head start covers that. */
     }
     for (uint32_t n = 0; n < status->nodes_count; n++) {
         if (!status->nodes[n].is_remote && count++ < 2) {

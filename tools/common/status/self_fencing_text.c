@@ -29,13 +29,13 @@ mu_self_fencing_text_armed_count(const json_t *status, struct mu_arena *arena)
     if (unknown == online) {
         return online == 0 ? "applies to no online node" : "arming unknown";
     }
-    return mu_text_make(arena, "%lld of %lld armed%s%s", armed, online,
-                        fenceable < armed
-                            ? mu_text_make(arena,
-                                           " (but %lld of them could not be fenced if lost now)",
-                                           armed - fenceable)
-                            : "",
-                        unknown > 0 ? mu_text_make(arena, ", %lld unknown", unknown) : "");
+    return mu_text_make(
+        arena, "%lld of %lld armed%s%s", armed, online,
+        fenceable < armed
+            ? mu_text_make(arena, " (but it could not fence %lld of them if they failed now)",
+                           armed - fenceable)
+            : "",
+        unknown > 0 ? mu_text_make(arena, ", %lld unknown", unknown) : "");
 }
 
 static void
