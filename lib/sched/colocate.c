@@ -897,7 +897,7 @@ mu_colocate_warn_of_conflicts(struct mu_sched *sched)
             mu_explain_warn(
                 sched, mu_text_make(sched->arena,
                                     "the mandatory colocation \"%s\" is ignored: resources \"%s\" "
-                                    "and \"%s\" are placed on %s; this usually means that "
+                                    "and \"%s\" are placed on %s; this typically means that "
                                     "colocations conflict, so correct those of both resources",
                                     one->id, one->dependent->id, one->primary->id,
                                     one->score < 0 ? "the same node" : "different nodes"));
