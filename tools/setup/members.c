@@ -116,17 +116,22 @@ mu_setup_members_check_online(struct mu_tool *tool, const char *absent, struct m
 {
     json_auto_t *result = NULL;
     int code = mu_client_get(tool, "nodes", &result);
+    /* Otherwise, each of two lost nodes would prevent the removal of the other. */
+    const bool skips_offline = absent && tool->is_forced;
 
     mu_errbuf_set(err, "musterd on this node is not responding");
     mu_field_foreach(one, result, "nodes")
     {
-        if (!mu_field_is_true(one, "member") &&
+        if (!mu_field_is_true(one, "member") && !skips_offline &&
             !(absent && mu_field_text_equals(one, "name", absent)) &&
             is_in_nodelist(tool, mu_field_text(one, "name"))) {
             mu_errbuf_set(err,
                           "node \"%s\" is offline, so its corosync.conf cannot "
-                          "be updated; start or remove that node first",
-                          mu_field_text(one, "name"));
+                          "be updated; %s",
+                          mu_field_text(one, "name"),
+                          absent ? "start that node first; if it is lost too, use --force, and "
+                                   "remove it next"
+                                 : "start or remove that node first");
             code = MU_TOOL_FAILED;
         }
     }

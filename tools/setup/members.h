@@ -32,8 +32,8 @@ MU_NODISCARD int mu_setup_members_can_stop(struct mu_tool *tool, struct mu_errbu
  * themselves afterwards. Returns an exit code. */
 MU_NODISCARD int mu_setup_members_stop(struct mu_tool *tool, const char *destroy_except);
 
-/* Checks that all nodes but 'absent' (may be null) are members. 0, or -EIO with
- * a sentence. */
+/* Checks that all nodes but 'absent' (may be null) are members. With 'absent' and --force, any
+ * node may be offline. 0, or -EIO with a sentence. */
 MU_NODISCARD int mu_setup_members_check_online(struct mu_tool *tool, const char *absent,
                                                struct mu_errbuf *err);
 
