@@ -248,12 +248,13 @@ static const char *
 doubt_describe(struct mu_arena *arena, struct search *search, uint32_t tolerates)
 {
     const struct mu_audit *audit = search->audit;
-    const char *untested = untested_describe(arena, search, tolerates);
     const char *address = checked_address_find(audit);
+    const char *untested;
 
     if (audit->facts.fencing_failed && audit->snapshot->config->options.fencing_enabled) {
         return mu_text_make(arena, "the last fencing of %s failed", audit->facts.fencing_failed);
     }
+    untested = untested_describe(arena, search, tolerates);
     if (untested || !address) {
         return untested;
     }
