@@ -689,13 +689,18 @@ static int64_t
 action_delay_ms(const struct mu_state *state, uint32_t node_id, const struct mu_state_action *action,
                 bool is_planned)
 {
+    const struct mu_state_node *target = mu_state_find_node(state, node_id);
+    const int64_t vote_ms = mu_fence_race_vote_delay_ms(state, target);
     int64_t ms = action->fence_delay_ms;
 
     if (action->task == MU_TASK_FENCE_ON) {
         return ms;
     }
     if (is_planned) {
-        ms = mu_fence_race_priority_delay_ms(state, mu_state_find_node(state, node_id), ms);
+        ms = mu_fence_race_priority_delay_ms(state, target, ms);
+    }
+    if (ms >= 0 && ms < vote_ms) {
+        ms = vote_ms;
     }
     return ms < LATE_MS && mu_fence_request_has_late_unfencing(state, node_id, LATE_MS) ? LATE_MS : ms;
 }

@@ -17,6 +17,7 @@ enum {
     DELAY_MS_UNTIMED = 15000, /* A slower device needs pcmk_reboot_timeout. */
     DELAY_MS_MAX = 30000,     /* A head start also delays the recovery from a real failure. */
     MARGIN_MS = 2000,
+    VOTE_DELAY_MS = 5000 + MARGIN_MS, /* Half of the default quorum.device.timeout. */
     FLAPPING_MS = 5 * 60 * 1000,
 };
 
@@ -340,6 +341,24 @@ mu_fence_race_find_counterpart(const struct mu_state *state, const struct mu_sta
                    mu_state_is_voter(target) && state->members[0].node_id != target->id
                ? mu_state_find_node(state, state->members[0].node_id)
                : NULL;
+}
+
+/* Corosync can count an outdated vote only just after the split, and the loss of quorum then ends
+ * the waiting attempt. A majority does not depend on that vote, and a pair has its head start. */
+int64_t
+mu_fence_race_vote_delay_ms(const struct mu_state *state, const struct mu_state_node *target)
+{
+    int64_t lost_for_ms;
+
+    if (mu_state_level(state) < MU_FEATURE_SLOW_DEVICE || mu_state_count_voters(state) <= 2 ||
+        state->members_count >= mu_state_majority(state) || !state->config ||
+        state->config->options.quorum_policy == MU_QUORUM_IGNORE || !target ||
+        !mu_state_is_voter(target) || target->state != MU_NODE_STATE_UNCLEAN ||
+        mu_state_find_member(state, target->id)) {
+        return 0;
+    }
+    lost_for_ms = state->wall_ms > target->since_ms ? state->wall_ms - target->since_ms : 0;
+    return lost_for_ms < VOTE_DELAY_MS ? VOTE_DELAY_MS - lost_for_ms : 0;
 }
 
 /* Each side's scheduler sees the cluster after the split, so the two can disagree on the

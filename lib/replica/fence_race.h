@@ -3,7 +3,8 @@
 #define MU_REPLICA_FENCE_RACE_H
 
 /* Decides which of two nodes fences first in a split, in which both have quorum. That is possible
- * even with a quorum device: Corosync can count the device's old vote until its next poll.
+ * even with a quorum device: Corosync can count the device's old vote until its next poll. In a
+ * larger cluster, a partition without a majority waits until that vote is certain.
  *
  * Invariant: both nodes remember the same state, so they agree on which of them waits, for the head
  * start as for priority-fencing-delay. Configured delays that differ replace the head start on both
@@ -42,6 +43,11 @@ bool mu_fence_race_may_end_in_merge(const struct mu_state *state,
 /* Returns the only member if it and 'target', which can be null, are the two voters; else null. */
 const struct mu_state_node *mu_fence_race_find_counterpart(const struct mu_state *state,
                                                            const struct mu_state_node *target);
+
+/* Returns how long a fencing of 'target', which can be null, must wait if it is requested now,
+ * because the partition's quorum might rest on an outdated vote. */
+int64_t mu_fence_race_vote_delay_ms(const struct mu_state *state,
+                                    const struct mu_state_node *target);
 
 /* Returns the priority-fencing-delay before 'target' is fenced. Except in a split of two nodes,
  * that is the scheduler's 'planned_ms'. */
