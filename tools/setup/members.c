@@ -111,6 +111,33 @@ send_all(struct mu_tool *tool, const json_t *change, const char *absent, struct 
                : 0;
 }
 
+static bool
+misses_change(struct mu_tool *tool, const json_t *node, const char *absent)
+{
+    return !mu_field_is_true(node, "member") &&
+           !(absent && mu_field_text_equals(node, "name", absent)) &&
+           is_in_nodelist(tool, mu_field_text(node, "name"));
+}
+
+static void
+offline_warn(struct mu_tool *tool, const char *absent)
+{
+    json_auto_t *result = NULL;
+
+    if (mu_client_get(tool, "nodes", &result)) {
+        return;
+    }
+    mu_field_foreach(one, result, "nodes")
+    {
+        if (misses_change(tool, one, absent)) {
+            mu_tool_warn(tool,
+                         "node \"%s\" is offline and keeps its old corosync.conf; remove that "
+                         "node too, or copy the new file to it before it starts Corosync",
+                         mu_field_text(one, "name"));
+        }
+    }
+}
+
 int
 mu_setup_members_check_online(struct mu_tool *tool, const char *absent, struct mu_errbuf *err)
 {
@@ -122,9 +149,7 @@ mu_setup_members_check_online(struct mu_tool *tool, const char *absent, struct m
     mu_errbuf_set(err, "musterd on this node is not responding");
     mu_field_foreach(one, result, "nodes")
     {
-        if (!mu_field_is_true(one, "member") && !skips_offline &&
-            !(absent && mu_field_text_equals(one, "name", absent)) &&
-            is_in_nodelist(tool, mu_field_text(one, "name"))) {
+        if (!skips_offline && misses_change(tool, one, absent)) {
             mu_errbuf_set(err,
                           "node \"%s\" is offline, so its corosync.conf cannot "
                           "be updated; %s",
@@ -264,6 +289,8 @@ mu_setup_members_change(struct mu_tool *tool, const struct mu_setup_members_chan
         }
         if (error) {
             (void)members_query(tool, change->undo, &ignored);
+        } else if (change->absent && tool->is_forced) {
+            offline_warn(tool, change->absent);
         }
     }
     json_decref(change->change);
