@@ -1421,8 +1421,7 @@ mu_fence_describe(const struct mu_state *state,
 }
 
 int64_t
-mu_fence_busy_ms(const struct mu_state *state, uint32_t node_id,
-                 const char *device)
+mu_fence_busy_ms(const struct mu_state *state, uint32_t node_id, const char *device)
 {
     int64_t busy_ms = overtaken_busy_ms(state, node_id);
 
@@ -1442,12 +1441,10 @@ uint32_t
 mu_fence_ways(const struct mu_state *state, uint32_t target_id,
               struct mu_arena *arena, const struct mu_fence_way **ret_ways)
 {
-    const struct mu_state_fence fence = {.target_id = target_id,
-                                         .action = "off"};
+    const struct mu_state_fence fence = {.target_id = target_id, .action = "off"};
     const struct mu_state_node *target = mu_state_find_node(state, target_id);
     struct steps steps = steps_make(state, &fence, arena);
-    struct mu_fence_way *ways =
-        mu_arena_new(arena, struct mu_fence_way, steps.count + 1);
+    struct mu_fence_way *ways = mu_arena_new(arena, struct mu_fence_way, steps.count + 1);
 
     for (uint32_t i = 0; i < steps.count; i++) {
         const struct step *step = &steps.items[i];
@@ -1465,9 +1462,8 @@ mu_fence_ways(const struct mu_state *state, uint32_t target_id,
         }
         (void)mu_device_knows(arena, &device, target->name, &ways[i].port);
         for (uint32_t k = 0; k < state->members_count; k++) {
-            ways[i].is_started |=
-                node_has_device(state, state->members[k].node_id,
-                                state->config->resources[step->device].id);
+            ways[i].is_started |= node_has_device(state, state->members[k].node_id,
+                                                  state->config->resources[step->device].id);
         }
     }
     *ret_ways = ways;
