@@ -31,7 +31,8 @@ static struct mu_arena arena;
 #define PREFERENCE \
     "<rsc_location id='home' rsc='fs'><rule id='r' score='500'>" \
     "<expression id='e' attribute='home' operation='defined'/></rule></rsc_location>"
-#define PROMOTABLE "<clone id='dbs'>" META("dbs", "promotable", "true") PRIMITIVE("db", "") "</clone>"
+#define PROMOTABLE \
+    "<clone id='dbs'>" META("dbs", "promotable", "true") PRIMITIVE("db", "") "</clone>"
 #define PROMOTED_WITHOUT_WEB \
     "<rsc_location id='l' rsc='dbs' role='Promoted' node='n1' score='10'/>" \
     "<rsc_colocation id='apart' rsc='dbs' rsc-role='Promoted' with-rsc='web' score='-INFINITY'/>"
@@ -73,9 +74,9 @@ static const struct {
                   WITH("a", "b", "INFINITY") WITH("b", "c", "INFINITY")
                       WITH("c", "a", "-INFINITY")},
     [PROMOTED_APART] = {PRIMITIVE("web", "") PROMOTABLE, PROMOTED_WITHOUT_WEB},
-    [PROMOTED_NEAR] = {PRIMITIVE("web", "") PROMOTABLE, PROMOTED_WITHOUT_WEB
-                       "<rsc_colocation id='near' rsc='web' with-rsc='dbs' "
-                       "with-rsc-role='Promoted' score='1000'/>"},
+    [PROMOTED_NEAR] = {PRIMITIVE("web", "") PROMOTABLE,
+                       PROMOTED_WITHOUT_WEB "<rsc_colocation id='near' rsc='web' with-rsc='dbs' "
+                                            "with-rsc-role='Promoted' score='1000'/>"},
     [CONTRADICTION] = {PRIMITIVE("db", CPU("db", "3")) PRIMITIVE("web", ""),
                        WITH("web", "db", "INFINITY") WITH("db", "web", "INFINITY")},
     [CAPACITY] = {PRIMITIVE("db", CPU("db", "2"))
