@@ -6,7 +6,7 @@
 # usage: address_agents.sh; srcdir as make sets it.
 
 set -eu
-cd "${srcdir:-.}"
+cd "${srcdir:-$(dirname -- "$0")/../..}"
 if grep -rnE --include='*.[ch]' '"[^"]*\<(IPaddr|IPv6addr)\>' lib daemon tools agents |
     grep -v '^lib/model/ip_params.c:'; then
     echo "call mu_ip_params_is_address_type() instead" >&2

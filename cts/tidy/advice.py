@@ -9,7 +9,7 @@ import re
 import sys
 from pathlib import Path
 
-TOP = Path(os.environ.get("srcdir", "."))
+TOP = Path(os.environ.get("srcdir", os.path.dirname(__file__) + "/../.."))
 OCF = Path("/usr/lib/ocf/resource.d")
 ACTIONS = ("start", "stop", "monitor", "promote", "demote", "notify", "migrate_to", "migrate_from")
 DEFAULT_S = 20

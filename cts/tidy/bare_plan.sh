@@ -7,7 +7,7 @@
 # usage: bare_plan.sh; srcdir as make sets it.
 
 set -eu
-cd "${srcdir:-.}"
+cd "${srcdir:-$(dirname -- "$0")/../..}"
 status=0
 
 # restrict PATTERN ALLOWED_PATHS PROBLEM

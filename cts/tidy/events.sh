@@ -6,7 +6,7 @@
 # usage: events.sh; srcdir as make sets it.
 
 set -eu
-cd "${srcdir:-.}"
+cd "${srcdir:-$(dirname -- "$0")/../..}"
 
 if grep -nE 'mu_state_(next|node)_history|state->(nodes|durations|next_call_id)|node->attributes' \
     lib/show/notes.c lib/alert/alert.c >&2; then

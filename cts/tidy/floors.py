@@ -71,7 +71,7 @@ def reaches(calls, floor, circle, start):
 
 
 def main():
-    source = os.environ.get("srcdir", ".")
+    source = os.environ.get("srcdir", os.path.dirname(__file__) + "/../..")
     floor, circle = read_floors(f"{source}/cts/tidy/floors")
     calls = read_calls(source)
     wrong = []

@@ -4,7 +4,7 @@
 # User and group IDs are set by the system calls for 32-bit IDs, also on i386.
 
 set -eu
-cd "${srcdir:-.}"
+cd "${srcdir:-$(dirname -- "$0")/../..}"
 
 if grep -rnE --include='*.c' '(SYS|__NR)_[gs]et(groups|[a-z]*[gu]id)' lib daemon tools agents; then
     echo "these calls take 16-bit IDs on i386; use lib/sys/id_calls.h"

@@ -6,7 +6,7 @@
 # usage: includes.sh; srcdir as make sets it.
 
 set -eu
-cd "${srcdir:-.}"
+cd "${srcdir:-$(dirname -- "$0")/../..}"
 status=0
 
 complain() {

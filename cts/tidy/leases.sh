@@ -6,7 +6,7 @@
 # usage: leases.sh; srcdir as make sets it.
 
 set -eu
-cd "${srcdir:-.}"
+cd "${srcdir:-$(dirname -- "$0")/../..}"
 
 if grep -rnE --include='*.[ch]' --include='*.js' \
     '^[^*]*"#lease|[(=,] *"#lease|\<(missing|silent_links|disks|list)\.encoded' lib daemon tools |

@@ -65,7 +65,7 @@ def allowed(path):
 
 
 def main():
-    root = os.environ.get("srcdir", ".")
+    root = os.environ.get("srcdir", os.path.dirname(__file__) + "/../..")
     exceptions = allowed(os.path.join(root, "cts/tidy/length.allow"))
     faults = []
     for folder in sys.argv[1:] or ["lib"]:

@@ -7,7 +7,7 @@
 # usage: levels.sh; srcdir as make sets it.
 
 set -eu
-cd "${srcdir:-.}"
+cd "${srcdir:-$(dirname -- "$0")/../..}"
 operator='[[:space:]]*([<>]=?|[=!]=)[[:space:]]*'
 
 # Prints the comparisons of what the pattern $1 matches in the directories that follow.

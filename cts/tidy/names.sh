@@ -8,7 +8,7 @@
 # usage: names.sh, in the build folder after "make".
 
 set -eu
-source=${srcdir:-.}
+source=${srcdir:-$(dirname -- "$0")/../..}
 status=0
 seen=no
 

@@ -8,7 +8,7 @@
 # usage: output.sh; srcdir as make sets it.
 
 set -eu
-cd "${srcdir:-.}"
+cd "${srcdir:-$(dirname -- "$0")/../..}"
 found=$(grep -nE '(^|[^a-z_])(printf|puts|vprintf)\(|fputs\([^"].*stdout|fprintf\(std(out|err), [^"]*"[^"]*%[^"]*s' \
     tools/muster/*.c tools/muster/*/*.c tools/common/*/*.c tools/setup/*.c tools/shell/*.c \
     tools/pcmk/pcmk.c tools/pcmk/classic*.c |

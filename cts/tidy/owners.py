@@ -50,7 +50,7 @@ EXEMPT = re.compile(r"^(?:mu_core_(?:new|free)\(|\w+\(const struct mu_core \*cor
 
 
 def main() -> int:
-    files = sorted(Path(os.environ.get("srcdir", "."), "lib/node").glob("*.c"))
+    files = sorted(Path(os.environ.get("srcdir", os.path.dirname(__file__) + "/../.."), "lib/node").glob("*.c"))
     faults = [] if files else ["lib/node has no sources"]
     for path in files:
         text = EXEMPT.sub(lambda found: "\n" * found[0].count("\n"), path.read_text(encoding="utf-8"))

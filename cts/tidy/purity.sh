@@ -9,7 +9,7 @@
 # Exit status: 0, 1 with the offenders, 77 where nothing can be said.
 
 set -eu
-here=${srcdir:-.}/cts/tidy
+here=${srcdir:-$(dirname -- "$0")/../..}/cts/tidy
 status=0
 seen=no
 

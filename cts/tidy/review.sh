@@ -8,7 +8,7 @@
 # usage: review.sh; srcdir as make sets it.
 
 set -eu
-cd "${srcdir:-.}"
+cd "${srcdir:-$(dirname -- "$0")/../..}"
 
 checks='replication_check_drain|link_loss_check_drain|schedule_config_check_change|agent_check_values'
 checks="$checks|data_record_list_changes|rule_check_[a-z_]+|review_run(_stage)?"

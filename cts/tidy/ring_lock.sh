@@ -3,7 +3,7 @@
 # musterd creates and destroys Corosync handles only under daemon/corosync/ring_lock.h.
 # muster-transfer is a separate process. A thread that calls Corosync's libraries has a large
 # stack: their buffers of 1 MiB reach past the guard page of a smaller one.
-cd "${srcdir:-.}" || exit 1
+cd "${srcdir:-$(dirname -- "$0")/../..}" || exit 1
 call='(cmap|cpg|quorum|votequorum|corosync_cfg)_(model_)?(initialize|finalize|track_add|track_delete)'
 grep -rlzP --include='*.c' --exclude=transfer_helper.c \
     "MU_RING_LOCKED\\(\\s*\\w+(*SKIP)(*FAIL)|\\b$call\\w*\\([^)]" daemon

@@ -6,7 +6,7 @@
 # usage: searches.sh; srcdir as make sets it.
 
 set -eu
-cd "${srcdir:-.}"
+cd "${srcdir:-$(dirname -- "$0")/../..}"
 
 # job_tidy.c searches a range of numbers, not an array.
 if grep -rnE --include='*.c' --exclude=job_tidy.c '\bmid(dle)? = .* / 2;' daemon lib >&2; then

@@ -64,7 +64,7 @@ def without_text(source: str) -> str:
 
 
 def main() -> int:
-    top = Path(os.environ.get("srcdir", "."))
+    top = Path(os.environ.get("srcdir", os.path.dirname(__file__) + "/../.."))
     lines = (top / "cts/tidy/system_calls.allow").read_text().splitlines()
     allowed = {tuple(line.split()[:2]) for line in lines if not line.startswith("#")}
     unused = set(allowed)

@@ -7,7 +7,7 @@
 # usage: version.sh; srcdir as make sets it.
 
 set -eu
-cd "${srcdir:-.}"
+cd "${srcdir:-$(dirname -- "$0")/../..}"
 version=$(sed -n 's/^AC_INIT(\[muster\], \[\([^]]*\)\].*/\1/p' configure.ac)
 packaged=$(sed -n '1s/^muster (\([^)]*\)).*/\1/p' debian/changelog)
 if [ -z "$version" ] || [ "$version" != "$packaged" ]; then
