@@ -351,6 +351,24 @@ mu_sim_survivor_drop_refused_changes(struct mu_sim *sim, uint32_t node)
     }
 }
 
+/* A node that is shutting down refuses requests, and refers the operator to another node. */
+static uint32_t
+choose_node_to_ask(const struct mu_sim *sim)
+{
+    const struct mu_state *state = mu_core_get_state(sim->nodes[sim->survivor.node].core);
+    const struct mu_state_node *own = mu_state_find_node(state, sim->survivor.node);
+
+    for (uint32_t i = 0; own && own->state == MU_NODE_STATE_LEAVING && i < state->members_count;
+         i++) {
+        const uint32_t id = state->members[i].node_id;
+
+        if (sim->nodes[id].core && mu_state_find_node(state, id)->state == MU_NODE_STATE_ACTIVE) {
+            return id;
+        }
+    }
+    return sim->survivor.node;
+}
+
 void
 mu_sim_survivor_tend(struct mu_sim *sim)
 {
@@ -372,7 +390,7 @@ mu_sim_survivor_tend(struct mu_sim *sim)
             mu_sim_survivor_fork(sim);
             power_off_added_remote(sim);
         }
-        (void)mu_sim_client_ask(sim, self->node,
+        (void)mu_sim_client_ask(sim, choose_node_to_ask(sim),
                                 &(struct mu_event){.request.type = MU_REQUEST_FORCE_START});
         mu_sim_client_clean(sim);
         return;
