@@ -407,7 +407,6 @@ daemon_fault(struct mu_sim *sim, const struct mu_sim_fault *fault, enum fault ki
         return;
     }
     if (kind == FAULT_KILL) {
-        self->doubtful_s = DOUBTFUL_S;
         daemon_end(sim, fault->node);
         later(sim, fault->node, fault->duration_us / 4, on_start);
     } else if (kind == FAULT_FREEZE) {

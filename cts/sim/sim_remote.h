@@ -87,7 +87,7 @@ struct mu_sim_machine {
     bool is_role_untracked;
     bool is_stuck;     /* For scripts: every stop fails. */
     uint32_t cut_mask; /* The members that it cannot reach. */
-    /* After a failure of its daemon, link or peer: the seconds with frames that show a link. */
+    /* After a failure of its link or peer: the seconds with frames that show a working link. */
     uint32_t doubtful_s;
     int64_t heard_s;     /* The second of the last frame. */
     uint32_t peer;       /* The member that has sent the last frame. */
