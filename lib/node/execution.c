@@ -11,6 +11,7 @@
 #include "node/work.h"
 #include "replica/evidence.h"
 #include "replica/fence.h"
+#include "replica/fence_race.h"
 #include "replica/former_agent.h"
 #include "replica/runner.h"
 #include "replica/safety.h"
@@ -613,6 +614,18 @@ delayed_fencing_fail(struct mu_core *core, const struct mu_state_fence *fence, c
     flight_result(core, NULL, &exec, &done);
 }
 
+/* The planned delay covers only the first attempt after a split. This check also holds back a retry,
+ * and an attempt that was waiting when the membership changed. */
+static bool
+is_vote_uncertain(const struct mu_core *core, const struct mu_state_fence *fence,
+                  const struct mu_fence_attempt *attempt)
+{
+    return fence->delay_ms >= 0 && strcmp(attempt->action, "on") != 0 &&
+           mu_fence_race_vote_delay_ms(&core->state,
+                                       mu_state_find_node(&core->state, fence->target_id),
+                                       core->now.ms - core->membership.ring_changed.ms) > 0;
+}
+
 /* Returns whether the attempt has to wait. The delays of several targets pass side by side. */
 static bool
 fencing_defer(struct mu_core *core, const struct mu_state_fence *fence,
@@ -634,6 +647,8 @@ fencing_defer(struct mu_core *core, const struct mu_state_fence *fence,
             mu_state_level(&core->state) >= MU_FEATURE_DEFERRED_FENCING) {
             deferred_fencing_extend(core, fence->op_id);
         }
+    } else if (is_vote_uncertain(core, fence, attempt)) {
+        deferred_fencing_extend(core, fence->op_id);
     } else if (!is_busy && mu_execution_is_lease_fresh(core)) {
         delay_discard(agents, fence->op_id);
         return false;

@@ -37,6 +37,7 @@ struct mu_core_membership {
     struct mu_ring_id ring;
     struct mu_instant ring_started;
     struct mu_instant ring_contested; /* When the newest such began; or 0. */
+    struct mu_instant ring_changed;   /* When the ring last gained or lost a node. */
     uint32_t ring_nodes[MU_MEMBERS_COUNT_MAX];
     uint32_t ring_nodes_count;
     struct mu_group_member members[MU_MEMBERS_COUNT_MAX];

@@ -111,6 +111,7 @@ mu_view_ring(struct mu_core *core, const struct mu_event_ring *event)
     if (stayed != core->membership.ring_nodes_count ||
         event->ring_nodes_count != core->membership.ring_nodes_count) {
         mu_force_cancel(core);
+        core->membership.ring_changed = core->now;
     }
     core->membership.has_ring = true;
     mu_lease_on_ring_change(&core->lease);

@@ -144,8 +144,7 @@ attempt_pause(struct mu_apply *apply, struct mu_state_fence *fence)
     fence->executor_id = 0;
     fence->step = 0;
     fence->tries = 0;
-    fence->due_ms = apply->state->time_ms +
-                    pause_ms;
+    fence->due_ms = apply->state->time_ms + pause_ms;
     mu_apply_trace(apply, MU_TRACE_ERROR, MU_TOPIC_FENCE, &about,
                    "cannot fence node \"%s\": %s; retrying within %lld s",
                    about.node, fence->reason, (long long)(pause_ms / 1000));
@@ -690,7 +689,8 @@ action_delay_ms(const struct mu_state *state, uint32_t node_id, const struct mu_
                 bool is_planned)
 {
     const struct mu_state_node *target = mu_state_find_node(state, node_id);
-    const int64_t vote_ms = mu_fence_race_vote_delay_ms(state, target);
+    const int64_t vote_ms =
+        target ? mu_fence_race_vote_delay_ms(state, target, state->wall_ms - target->since_ms) : 0;
     int64_t ms = action->fence_delay_ms;
 
     if (action->task == MU_TASK_FENCE_ON) {

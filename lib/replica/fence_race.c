@@ -346,10 +346,9 @@ mu_fence_race_find_counterpart(const struct mu_state *state, const struct mu_sta
 /* Corosync can count an outdated vote only just after the split, and the loss of quorum then ends
  * the waiting attempt. A majority does not depend on that vote, and a pair has its head start. */
 int64_t
-mu_fence_race_vote_delay_ms(const struct mu_state *state, const struct mu_state_node *target)
+mu_fence_race_vote_delay_ms(const struct mu_state *state, const struct mu_state_node *target,
+                            int64_t split_age_ms)
 {
-    int64_t lost_for_ms;
-
     if (mu_state_level(state) < MU_FEATURE_SLOW_DEVICE || mu_state_count_voters(state) <= 2 ||
         state->members_count >= mu_state_majority(state) || !state->config ||
         state->config->options.quorum_policy == MU_QUORUM_IGNORE || !target ||
@@ -357,8 +356,10 @@ mu_fence_race_vote_delay_ms(const struct mu_state *state, const struct mu_state_
         mu_state_find_member(state, target->id)) {
         return 0;
     }
-    lost_for_ms = state->wall_ms > target->since_ms ? state->wall_ms - target->since_ms : 0;
-    return lost_for_ms < VOTE_DELAY_MS ? VOTE_DELAY_MS - lost_for_ms : 0;
+    if (split_age_ms < 0) {
+        return VOTE_DELAY_MS; /* The wall clock was set back. */
+    }
+    return split_age_ms < VOTE_DELAY_MS ? VOTE_DELAY_MS - split_age_ms : 0;
 }
 
 /* Each side's scheduler sees the cluster after the split, so the two can disagree on the

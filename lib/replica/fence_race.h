@@ -44,10 +44,10 @@ bool mu_fence_race_may_end_in_merge(const struct mu_state *state,
 const struct mu_state_node *mu_fence_race_find_counterpart(const struct mu_state *state,
                                                            const struct mu_state_node *target);
 
-/* Returns how long a fencing of 'target', which can be null, must wait if it is requested now,
- * because the partition's quorum might rest on an outdated vote. */
+/* Returns how long a fencing of 'target', which can be null, must still wait 'split_age_ms' after
+ * a membership change, because the partition's quorum might rest on an outdated vote. */
 int64_t mu_fence_race_vote_delay_ms(const struct mu_state *state,
-                                    const struct mu_state_node *target);
+                                    const struct mu_state_node *target, int64_t split_age_ms);
 
 /* Returns the priority-fencing-delay before 'target' is fenced. Except in a split of two nodes,
  * that is the scheduler's 'planned_ms'. */
