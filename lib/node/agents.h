@@ -146,9 +146,9 @@ void mu_recurring_expedite_monitors(struct mu_core *core, struct mu_agents *agen
                                     const char *resource);
 /* Stops a local resource without a plan if it is stateless and managed. Returns whether it is. */
 bool mu_recurring_stop_stateless(struct mu_core *core, const char *resource);
-/* Takes a RESULT before it is applied. When the other instance of a stateless resource has stopped,
- * the local one is monitored at once, so that an address announces itself to the clients. */
-void mu_recurring_notice_result(struct mu_core *core, struct mu_span body);
+/* Takes a stop whose result is about to be applied. After that of the other instance of a stateless
+ * resource, the local one is monitored at once, so that an address announces itself to clients. */
+void mu_recurring_notice_stop(struct mu_core *core, const struct mu_pending_op *op);
 /* Returns the time until the next run: a moment that interval-origin names, not sooner than after
  * half an interval, or 'usual_ms'. */
 int64_t mu_recurring_next_delay_ms(const struct mu_params *params, int64_t interval_ms,

@@ -93,6 +93,18 @@ mu_link_lease_send_heartbeat(struct mu_core *core, struct mu_core_link *link)
                        is_remote_node_idle(core, link, node));
 }
 
+/* Until an armed node learns that it is idle, the loss of its link or daemon can reset it. */
+void
+mu_link_lease_notice_stop(struct mu_core *core, uint32_t node_id)
+{
+    struct mu_core_link *link = mu_links_find(core, node_id);
+
+    if (link && link->phase == MU_LINK_PHASE_UP && link->lease.terms.lease_ms > 0) {
+        link->beat_due = core->now;
+        mu_links_wake(core, link);
+    }
+}
+
 void
 mu_link_lease_notify_before_stop(struct mu_core *core, struct mu_core_link *link)
 {

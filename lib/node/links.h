@@ -169,6 +169,8 @@ void mu_link_report_on_delivered(struct mu_core *core, uint64_t sequence);
 void mu_link_lease_send_heartbeat(struct mu_core *core, struct mu_core_link *link);
 void mu_link_lease_on_heartbeat(struct mu_core *core, struct mu_core_link *link,
                                 const struct mu_link_beat *beat);
+/* Sends the next BEAT in this step, because a stop on the node can have left it idle. */
+void mu_link_lease_notice_stop(struct mu_core *core, uint32_t node_id);
 /* Notifies the node whether it holds work, before its connection is stopped. */
 void mu_link_lease_notify_before_stop(struct mu_core *core, struct mu_core_link *link);
 bool mu_link_lease_admit_work(struct mu_core *core, struct mu_core_link *link);

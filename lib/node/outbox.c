@@ -149,6 +149,21 @@ is_heartbeat(struct mu_core *core, const struct mu_core_held *message)
            links.entries_count == 0;
 }
 
+/* Call this before the result is applied, while its operation is still pending. */
+static void
+result_notice(struct mu_core *core, struct mu_span body)
+{
+    struct mu_body_result result = {0};
+    const struct mu_pending_op *op = mu_body_decode(&core->scratch, body, mu_body_result, &result)
+                                         ? mu_state_find_pending_op(&core->state, result.op_id)
+                                         : NULL;
+
+    if (op && op->task == MU_TASK_STOP) {
+        mu_recurring_notice_stop(core, op);
+        mu_link_lease_notice_stop(core, op->node_id);
+    }
+}
+
 static void
 single_message_apply(struct mu_core *core, const struct mu_core_held *message)
 {
@@ -170,7 +185,7 @@ single_message_apply(struct mu_core *core, const struct mu_core_held *message)
     mu_applied_add_message(core, (struct mu_applied_message){message->type, message->node_id,
                                                      message->incarnation, message->body});
     if (message->type == MU_MSG_RESULT) {
-        mu_recurring_notice_result(core, message->body);
+        result_notice(core, message->body);
     }
     mu_apply_message(&apply, message->type, message->body);
     if (message->type == MU_MSG_SYNCED &&

@@ -419,18 +419,12 @@ mu_recurring_expedite_monitors(struct mu_core *core, struct mu_agents *agents, c
 }
 
 void
-mu_recurring_notice_result(struct mu_core *core, struct mu_span body)
+mu_recurring_notice_stop(struct mu_core *core, const struct mu_pending_op *op)
 {
     const struct mu_state *state = &core->state;
     struct mu_agents *agents = mu_agents_find_for_node(core, core->node_id);
-    struct mu_body_result result = {0};
-    const struct mu_pending_op *op;
 
-    if (!agents || !mu_body_decode(&core->scratch, body, mu_body_result, &result)) {
-        return;
-    }
-    op = mu_state_find_pending_op(state, result.op_id);
-    if (op && op->task == MU_TASK_STOP && op->node_id != core->node_id &&
+    if (agents && op->node_id != core->node_id &&
         mu_stateless_applies(state->config, mu_state_find_primitive(state->config, op->op.resource),
                              state->wall_ms)) {
         mu_recurring_expedite_monitors(core, agents, op->op.resource);
