@@ -794,9 +794,9 @@ on_changed(void *user)
     mu_api_changed(driver->api);
     mu_crash_file_leave();
     mu_readings_clear_returns(driver->readings);
-    if (mu_core_is_quorate(driver->core) &&
+    if (mu_core_is_quorate(driver->core) && state->members_count > 1 &&
         state->members_count == mu_state_count_voters(state)) {
-        mu_ring_unblock_restore_qdevice(&driver->device_votes);
+        mu_ring_unblock_restore_qdevice(driver->node_id, &driver->device_votes);
     }
     /* It costs a plan: once for many changes, and only where somebody is told. */
     if (state->config && state->config->alerts_count > 0) {

@@ -207,6 +207,22 @@ class DeadQuorumDevice(Minority):
         self.lab.wait(lambda: self.lab.cluster("node1").get("tolerates") == 1,
                       "the device has its vote again")
 
+    def test_the_survivor_keeps_quorum_after_the_other_node_is_removed(self):
+        self.lab.cut("qnetd")
+        self.boot_alone("node1", "node2")
+        self.wait_registered("node1")
+        self.good("cluster", "force-start", "--yes")
+        self.wait_running("node1")
+        self.assertIn("no quorum without the quorum device",
+                      self.done("cluster", "remove", "node2", "--yes").stderr)
+        self.define("later")
+        self.settle()
+        self.wait_running("node1")
+        log = self.lab.log("node1", "musterd.log")
+        self.assertNotIn("restored the votes", log)
+        self.assertLessEqual(log.count("lowering Corosync's expected votes"), 2,
+                             "once for the forced start, and once for the reload")
+
 
 class RemoteNodes(Minority):
     @classmethod

@@ -238,6 +238,11 @@ START_TEST(risks_of_an_edit_are_known)
     ck_assert_ptr_nonnull(
         strstr(mu_ringconf_quorum_warning(&arena, unnamed("", true, device)), "ffsplit"));
     ck_assert_ptr_null(mu_ringconf_quorum_warning(&arena, unnamed("", false, device)));
+    ck_assert_ptr_nonnull(
+        strstr(mu_ringconf_quorum_warning(&arena, removed(unnamed("", false, device), "a")),
+               "no quorum without the quorum device"));
+    ck_assert_ptr_null(mu_ringconf_quorum_warning(
+        &arena, removed(unnamed("", false, DEVICE("  votes: 1\n", "lms")), "a")));
 }
 END_TEST
 

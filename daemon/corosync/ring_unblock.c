@@ -101,10 +101,32 @@ qdevice_restart(void)
            mu_spawn_run(&spawn, MU_SPAWN_NO_TIMEOUT) >= 0;
 }
 
-void
-mu_ring_unblock_restore_qdevice(uint32_t *device_votes)
+/* Returns the votes that the device can have without ending the quorum while it casts none, or 0.
+ * After a node was removed, the reload of corosync.conf can have replaced the saved number. */
+static uint32_t
+qdevice_votes_choose(uint32_t node_id, uint32_t saved_votes)
 {
-    if (*device_votes > 0 && qdevice_votes_set(*device_votes) == CS_OK) {
+    votequorum_handle_t handle;
+    struct votequorum_info info;
+    uint32_t votes = 0;
+
+    if (MU_RING_LOCKED(votequorum_initialize(&handle, NULL)) != CS_OK) {
+        return 0;
+    }
+    if (votequorum_getinfo(handle, node_id, &info) == CS_OK) {
+        votes = info.qdevice_votes > 0 ? info.qdevice_votes : saved_votes;
+        votes = votes < info.total_votes ? votes : 0;
+    }
+    (void)MU_RING_LOCKED(votequorum_finalize(handle));
+    return votes;
+}
+
+void
+mu_ring_unblock_restore_qdevice(uint32_t node_id, uint32_t *device_votes)
+{
+    const uint32_t votes = *device_votes > 0 ? qdevice_votes_choose(node_id, *device_votes) : 0;
+
+    if (votes > 0 && qdevice_votes_set(votes) == CS_OK) {
         mu_log(MU_TRACE_WARNING,
                "restored the votes of the quorum device after a forced start; "
                "%s",

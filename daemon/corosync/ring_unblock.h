@@ -15,7 +15,8 @@
 void mu_ring_unblock_quorum(uint32_t node_id, uint32_t *device_votes);
 
 /* Returns the saved votes, if any, to the quorum device and restarts its unit.
- * Call it when all nodes are back: they have quorum with or without its vote. */
-void mu_ring_unblock_restore_qdevice(uint32_t *device_votes);
+ * Call it when all nodes are back. It does nothing if they would then depend on
+ * the device for quorum, as a single node does. */
+void mu_ring_unblock_restore_qdevice(uint32_t node_id, uint32_t *device_votes);
 
 #endif /* MU_DAEMON_COROSYNC_RING_UNBLOCK_H */

@@ -747,6 +747,11 @@ mu_ringconf_quorum_warning(struct mu_arena *arena, const char *text)
     struct lines lines = lines_read(arena, text);
     struct votes votes = votes_read(&lines);
 
+    if (votes.nodes_count == 1 && device_votes(&votes) >= votes.of_nodes) {
+        return "the remaining node has no quorum without the quorum device; unless you add a "
+               "node, stop the cluster, delete the \"device\" block from corosync.conf, disable "
+               "corosync-qdevice, and start the cluster again";
+    }
     if (votes.has_device && !votes.is_lms && votes.nodes_count % 2 == 1) {
         return mu_text_make(arena,
                             "the quorum device uses the ffsplit algorithm, which is designed "
