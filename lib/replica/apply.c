@@ -479,6 +479,7 @@ mu_apply_node_forget(struct mu_apply *apply, struct mu_state_node *node)
     const struct mu_state_filter filter = {.node_id = node->id};
     uint32_t i = 0;
 
+    mu_apply_unreported_moves_end(apply, node); /* Before a remote node's flags are cleared. */
     links_end(apply, node);
     mu_apply_remote_mark_guests_down(apply, node);
     mu_fence_end_unfencing(apply, node->id);

@@ -225,6 +225,10 @@ void mu_apply_moves_end(struct mu_apply *apply,
                         const struct mu_state_node *node,
                         const char *resource);
 
+/* 'node' has ended. What it had not reported on can have migrated from it to a node that was probed
+ * before the arrival, so it is probed there again. */
+void mu_apply_unreported_moves_end(struct mu_apply *apply, const struct mu_state_node *node);
+
 /* Forgets what will be probed anew on a node whose daemon has restarted. */
 void mu_apply_node_reset(struct mu_apply *apply, struct mu_state_node *node);
 

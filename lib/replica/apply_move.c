@@ -6,6 +6,9 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/value.h"
+#include "model/discovery.h"
+#include "model/lookup.h"
 #include "replica/apply.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
@@ -150,6 +153,67 @@ mu_apply_moves_end(struct mu_apply *apply, const struct mu_state_node *node,
     }
     is_any = kept < state->moves_count;
     state->moves_count = kept;
+    if (is_any) {
+        mu_apply_touch(apply);
+    }
+}
+
+/* Returns whether 'primitive' can migrate, and 'node' still owes the result of its probe. */
+static bool
+is_unreported(const struct mu_state *state, const struct mu_state_node *node, uint32_t primitive)
+{
+    const struct mu_config *config = state->config;
+
+    return config->resources[primitive].kind == MU_RESOURCE_PRIMITIVE &&
+           !mu_evidence_find_last_op(state, node->id, config->resources[primitive].id) &&
+           mu_value_bool(mu_lookup_meta(config, primitive, state->wall_ms, "allow-migrate"),
+                         false) &&
+           mu_safety_may_probe(state, config, primitive, node) &&
+           !mu_discovery_is_disabled(config, primitive, node->name);
+}
+
+/* Voids the probes that have not found 'resource' beside 'source', or are still running. Returns
+ * whether a result was discarded. */
+static bool
+early_probes_void(struct mu_state *state, const struct mu_state_node *source, const char *resource)
+{
+    bool is_any = false;
+
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const uint32_t id = state->nodes[i].id;
+        const struct mu_pending_op *there = flight_find(state, id, resource);
+        const struct mu_state_history *row = mu_evidence_find_last_op(state, id, resource);
+
+        if (id == source->id) {
+            continue;
+        }
+        if (there && there->task == MU_TASK_MONITOR && there->op.interval_ms == 0) {
+            move_add(state, id, id, resource);
+        } else if (row && strcmp(row->op.name, "monitor") == 0 &&
+                   mu_evidence_get_activity(state, row) == MU_HOLD_NO) {
+            is_any |= target_forget(state, id, resource);
+        }
+    }
+    return is_any;
+}
+
+/* After a restart of all daemons, only the result of the source's probe reveals a migration. */
+void
+mu_apply_unreported_moves_end(struct mu_apply *apply, const struct mu_state_node *node)
+{
+    struct mu_state *state = apply->state;
+    bool is_any = false;
+
+    if (mu_state_level(state) < MU_FEATURE_UNREPORTED_SOURCE || !state->config ||
+        node->state == MU_NODE_STATE_DOWN ||
+        (node->is_remote && (node->state == MU_NODE_STATE_UNKNOWN || !node->remote.is_unprobed))) {
+        return;
+    }
+    for (uint32_t i = 0; i < state->config->resources_count; i++) {
+        if (is_unreported(state, node, i)) {
+            is_any |= early_probes_void(state, node, state->config->resources[i].id);
+        }
+    }
     if (is_any) {
         mu_apply_touch(apply);
     }

@@ -211,6 +211,8 @@ enum {
     MU_FEATURE_UNREPORTED_MIGRATION = 10,
     /* A node that is down is not reachable, even before a view has removed it. */
     MU_FEATURE_DOWN_MEMBER = 10,
+    /* What can migrate is probed again if a node ends before it has reported on it. */
+    MU_FEATURE_UNREPORTED_SOURCE = 10,
 };
 
 #endif /* MU_REPLICA_FEATURE_H */
