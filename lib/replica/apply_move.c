@@ -172,8 +172,30 @@ is_unreported(const struct mu_state *state, const struct mu_state_node *node, ui
            !mu_discovery_is_disabled(config, primitive, node->name);
 }
 
+static bool
+is_known_active(const struct mu_state *state, const char *resource)
+{
+    for (uint32_t i = 0; i < state->nodes_count; i++) {
+        const struct mu_state_history *row =
+            mu_evidence_find_last_op(state, state->nodes[i].id, resource);
+
+        if (row && mu_evidence_get_activity(state, row) == MU_HOLD_YES &&
+            !mu_evidence_is_failure(row)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+is_probe_due(const struct mu_state_move *move, uint32_t node_id)
+{
+    return move->node_id == node_id && move->target_id == node_id;
+}
+
 /* Voids the probes that have not found 'resource' beside 'source', or are still running. Returns
- * whether a result was discarded. */
+ * whether there was a result among them. A remote node without a connection keeps its result until
+ * it returns, because an unprobed node would block the start of every resource. */
 static bool
 early_probes_void(struct mu_state *state, const struct mu_state_node *source, const char *resource)
 {
@@ -184,13 +206,20 @@ early_probes_void(struct mu_state *state, const struct mu_state_node *source, co
         const struct mu_pending_op *there = flight_find(state, id, resource);
         const struct mu_state_history *row = mu_evidence_find_last_op(state, id, resource);
 
-        if (id == source->id) {
+        if (id == source->id ||
+            MU_ANY(move, state->moves, state->moves_count,
+                   is_probe_due(move, id) && strcmp(move->resource, resource) == 0)) {
             continue;
         }
         if (there && there->task == MU_TASK_MONITOR && there->op.interval_ms == 0) {
             move_add(state, id, id, resource);
-        } else if (row && strcmp(row->op.name, "monitor") == 0 &&
-                   mu_evidence_get_activity(state, row) == MU_HOLD_NO) {
+        } else if (!row || strcmp(row->op.name, "monitor") != 0 ||
+                   mu_evidence_get_activity(state, row) != MU_HOLD_NO) {
+            continue;
+        } else if (state->nodes[i].is_remote && state->nodes[i].executor_id == 0) {
+            move_add(state, id, id, resource);
+            is_any = true;
+        } else {
             is_any |= target_forget(state, id, resource);
         }
     }
@@ -210,12 +239,28 @@ mu_apply_unreported_moves_end(struct mu_apply *apply, const struct mu_state_node
         return;
     }
     for (uint32_t i = 0; i < state->config->resources_count; i++) {
-        if (is_unreported(state, node, i)) {
+        if (is_unreported(state, node, i) &&
+            !is_known_active(state, state->config->resources[i].id)) {
             is_any |= early_probes_void(state, node, state->config->resources[i].id);
         }
     }
     if (is_any) {
         mu_apply_touch(apply);
+    }
+}
+
+void
+mu_apply_move_on_connect(struct mu_apply *apply, const struct mu_state_node *node)
+{
+    struct mu_state *state = apply->state;
+    const uint32_t count = state->moves_count;
+    const struct mu_state_move *moves =
+        mu_arena_copy(apply->scratch, state->moves, count * sizeof(*moves));
+
+    for (uint32_t i = 0; mu_state_level(state) >= MU_FEATURE_UNREPORTED_SOURCE && i < count; i++) {
+        if (is_probe_due(&moves[i], node->id) && !flight_find(state, node->id, moves[i].resource)) {
+            mu_apply_moves_end(apply, node, moves[i].resource);
+        }
     }
 }
 

@@ -158,6 +158,7 @@ node_join(struct mu_apply *apply, struct mu_state_node *node,
         }
         if (is_unseen) {
             mu_fence_end(apply, node->id, false, "the node has joined for the first time");
+            mu_apply_unreported_moves_end(apply, node); /* It might have rebooted. */
         } else {
             mu_fence_end_by_boot(apply, node);
             mu_apply_node_forget(apply, node);
