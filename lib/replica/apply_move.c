@@ -206,7 +206,7 @@ early_probes_void(struct mu_state *state, const struct mu_state_node *source, co
         const struct mu_pending_op *there = flight_find(state, id, resource);
         const struct mu_state_history *row = mu_evidence_find_last_op(state, id, resource);
 
-        if (id == source->id ||
+        if (id == source->id || state->nodes[i].state == MU_NODE_STATE_DOWN ||
             MU_ANY(move, state->moves, state->moves_count,
                    is_probe_due(move, id) && strcmp(move->resource, resource) == 0)) {
             continue;
@@ -226,19 +226,37 @@ early_probes_void(struct mu_state *state, const struct mu_state_node *source, co
     return is_any;
 }
 
+/* A node that has ended runs nothing, and must not count as unprobed. */
+static void
+due_probes_cancel(struct mu_state *state, uint32_t node_id)
+{
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < state->moves_count; i++) {
+        if (!is_probe_due(&state->moves[i], node_id)) {
+            state->moves[kept++] = state->moves[i];
+        }
+    }
+    state->moves_count = kept;
+}
+
 /* After a restart of all daemons, only the result of the source's probe reveals a migration. */
 void
 mu_apply_unreported_moves_end(struct mu_apply *apply, const struct mu_state_node *node)
 {
     struct mu_state *state = apply->state;
-    bool is_any = false;
+    const uint32_t moves_count = state->moves_count;
+    const bool may_be_source =
+        node->state != MU_NODE_STATE_DOWN &&
+        (!node->is_remote || (node->state != MU_NODE_STATE_UNKNOWN && node->remote.is_unprobed));
+    bool is_any;
 
-    if (mu_state_level(state) < MU_FEATURE_UNREPORTED_SOURCE || !state->config ||
-        node->state == MU_NODE_STATE_DOWN ||
-        (node->is_remote && (node->state == MU_NODE_STATE_UNKNOWN || !node->remote.is_unprobed))) {
+    if (mu_state_level(state) < MU_FEATURE_UNREPORTED_SOURCE || !state->config) {
         return;
     }
-    for (uint32_t i = 0; i < state->config->resources_count; i++) {
+    due_probes_cancel(state, node->id);
+    is_any = state->moves_count < moves_count;
+    for (uint32_t i = 0; may_be_source && i < state->config->resources_count; i++) {
         if (is_unreported(state, node, i) &&
             !is_known_active(state, state->config->resources[i].id)) {
             is_any |= early_probes_void(state, node, state->config->resources[i].id);
