@@ -210,8 +210,9 @@ bool mu_apply_moves_doubt(struct mu_state *state,
                           const char *resource);
 
 /* Call it when the result of 'ended', a copy, is recorded for 'node'. The result can show that
- * a live migration from there has ended, or leave open whether it still runs. */
-void mu_apply_move_on_result(struct mu_apply *apply, const struct mu_state_node *node,
+ * a live migration from there has ended, or leave open whether it still runs. Returns true if it
+ * is that of a probe that came too early, and was discarded. */
+bool mu_apply_move_on_result(struct mu_apply *apply, const struct mu_state_node *node,
                              const struct mu_pending_op *ended, const struct mu_body_result *body);
 
 /* The removed operation 'flight' never ran. If it was the only record of an arrival, the resource is

@@ -187,10 +187,18 @@ is_known_active(const struct mu_state *state, const char *resource)
     return false;
 }
 
+/* A move from a node to itself stands for a probe that must be repeated there. */
 static bool
 is_probe_due(const struct mu_state_move *move, uint32_t node_id)
 {
     return move->node_id == node_id && move->target_id == node_id;
+}
+
+static bool
+is_probe_void(const struct mu_state *state, uint32_t node_id, const char *resource)
+{
+    return MU_ANY(move, state->moves, state->moves_count,
+                  is_probe_due(move, node_id) && strcmp(move->resource, resource) == 0);
 }
 
 /* Voids the probes that have not found 'resource' beside 'source', or are still running. Returns
@@ -207,8 +215,7 @@ early_probes_void(struct mu_state *state, const struct mu_state_node *source, co
         const struct mu_state_history *row = mu_evidence_find_last_op(state, id, resource);
 
         if (id == source->id || state->nodes[i].state == MU_NODE_STATE_DOWN ||
-            MU_ANY(move, state->moves, state->moves_count,
-                   is_probe_due(move, id) && strcmp(move->resource, resource) == 0)) {
+            is_probe_void(state, id, resource)) {
             continue;
         }
         if (there && there->task == MU_TASK_MONITOR && there->op.interval_ms == 0) {
@@ -292,12 +299,16 @@ may_outlast_result(const struct mu_state *state, const struct mu_state_node *nod
             body->reason_code == MU_FAILURE_NO_RESULT);
 }
 
-void
+bool
 mu_apply_move_on_result(struct mu_apply *apply, const struct mu_state_node *node,
                         const struct mu_pending_op *ended, const struct mu_body_result *body)
 {
     const bool may_still_run =
         ended->task == MU_TASK_MIGRATE_TO && may_outlast_result(apply->state, node, body);
+    const bool is_void =
+        ended->task == MU_TASK_MONITOR && ended->op.interval_ms == 0 &&
+        mu_state_level(apply->state) >= MU_FEATURE_UNREPORTED_SOURCE &&
+        is_probe_void(apply->state, node->id, ended->op.resource);
 
     if (body->has_moved && !may_still_run) {
         unknown_move_add(apply->state, node, ended->op.resource);
@@ -308,6 +319,7 @@ mu_apply_move_on_result(struct mu_apply *apply, const struct mu_state_node *node
     if (may_still_run) {
         mu_apply_move_lost(apply->state, ended);
     }
+    return is_void;
 }
 
 bool

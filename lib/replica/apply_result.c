@@ -498,10 +498,8 @@ mu_apply_result(struct mu_apply *apply, const struct mu_body_result *body)
     } else if (mark.is_newest) {
         newest_write(apply, &flight, &entry, &mark);
     }
-    if (node) {
-        mu_apply_move_on_result(apply, node, &flight, body);
-    }
-    if (mark.is_failure && node) {
+    /* The failure of a discarded probe would keep the scheduler from repeating it. */
+    if (node && !mu_apply_move_on_result(apply, node, &flight, body) && mark.is_failure) {
         failure_write(apply, &entry);
     }
     if (mark.is_expected && flight.op.interval_ms == 0) {
