@@ -158,6 +158,14 @@ mu_apply_moves_end(struct mu_apply *apply, const struct mu_state_node *node,
     }
 }
 
+static bool
+is_probed_on(const struct mu_state *state, const struct mu_state_node *node, uint32_t primitive)
+{
+    return state->config->options.enable_startup_probes &&
+           mu_safety_may_probe(state, state->config, primitive, node) &&
+           !mu_discovery_is_disabled(state->config, primitive, node->name);
+}
+
 /* Returns whether 'primitive' can migrate, and 'node' still owes the result of its probe. */
 static bool
 is_unreported(const struct mu_state *state, const struct mu_state_node *node, uint32_t primitive)
@@ -168,8 +176,7 @@ is_unreported(const struct mu_state *state, const struct mu_state_node *node, ui
            !mu_evidence_find_last_op(state, node->id, config->resources[primitive].id) &&
            mu_value_bool(mu_lookup_meta(config, primitive, state->wall_ms, "allow-migrate"),
                          false) &&
-           mu_safety_may_probe(state, config, primitive, node) &&
-           !mu_discovery_is_disabled(config, primitive, node->name);
+           is_probed_on(state, node, primitive);
 }
 
 static bool
@@ -201,12 +208,13 @@ is_probe_void(const struct mu_state *state, uint32_t node_id, const char *resour
                   is_probe_due(move, node_id) && strcmp(move->resource, resource) == 0);
 }
 
-/* Voids the probes that have not found 'resource' beside 'source', or are still running. Returns
+/* Voids the probes that have not found 'primitive' beside 'source', or are still running. Returns
  * whether there was a result among them. A remote node without a connection keeps its result until
  * it returns, because an unprobed node would block the start of every resource. */
 static bool
-early_probes_void(struct mu_state *state, const struct mu_state_node *source, const char *resource)
+early_probes_void(struct mu_state *state, const struct mu_state_node *source, uint32_t primitive)
 {
+    const char *resource = state->config->resources[primitive].id;
     bool is_any = false;
 
     for (uint32_t i = 0; i < state->nodes_count; i++) {
@@ -215,6 +223,7 @@ early_probes_void(struct mu_state *state, const struct mu_state_node *source, co
         const struct mu_state_history *row = mu_evidence_find_last_op(state, id, resource);
 
         if (id == source->id || state->nodes[i].state == MU_NODE_STATE_DOWN ||
+            !is_probed_on(state, &state->nodes[i], primitive) ||
             is_probe_void(state, id, resource)) {
             continue;
         }
@@ -266,7 +275,7 @@ mu_apply_unreported_moves_end(struct mu_apply *apply, const struct mu_state_node
     for (uint32_t i = 0; may_be_source && i < state->config->resources_count; i++) {
         if (is_unreported(state, node, i) &&
             !is_known_active(state, state->config->resources[i].id)) {
-            is_any |= early_probes_void(state, node, state->config->resources[i].id);
+            is_any |= early_probes_void(state, node, i);
         }
     }
     if (is_any) {
@@ -275,7 +284,7 @@ mu_apply_unreported_moves_end(struct mu_apply *apply, const struct mu_state_node
 }
 
 void
-mu_apply_move_on_connect(struct mu_apply *apply, const struct mu_state_node *node)
+mu_apply_move_on_return(struct mu_apply *apply, const struct mu_state_node *node)
 {
     struct mu_state *state = apply->state;
     const uint32_t count = state->moves_count;
