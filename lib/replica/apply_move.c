@@ -159,7 +159,7 @@ mu_apply_moves_end(struct mu_apply *apply, const struct mu_state_node *node,
 }
 
 static bool
-is_probed_on(const struct mu_state *state, const struct mu_state_node *node, uint32_t primitive)
+allows_probe(const struct mu_state *state, const struct mu_state_node *node, uint32_t primitive)
 {
     return state->config->options.enable_startup_probes &&
            mu_safety_may_probe(state, state->config, primitive, node) &&
@@ -176,7 +176,7 @@ is_unreported(const struct mu_state *state, const struct mu_state_node *node, ui
            !mu_evidence_find_last_op(state, node->id, config->resources[primitive].id) &&
            mu_value_bool(mu_lookup_meta(config, primitive, state->wall_ms, "allow-migrate"),
                          false) &&
-           is_probed_on(state, node, primitive);
+           allows_probe(state, node, primitive);
 }
 
 static bool
@@ -223,7 +223,7 @@ early_probes_void(struct mu_state *state, const struct mu_state_node *source, ui
         const struct mu_state_history *row = mu_evidence_find_last_op(state, id, resource);
 
         if (id == source->id || state->nodes[i].state == MU_NODE_STATE_DOWN ||
-            !is_probed_on(state, &state->nodes[i], primitive) ||
+            !allows_probe(state, &state->nodes[i], primitive) ||
             is_probe_void(state, id, resource)) {
             continue;
         }
@@ -242,20 +242,6 @@ early_probes_void(struct mu_state *state, const struct mu_state_node *source, ui
     return is_any;
 }
 
-/* A node that has ended runs nothing, and must not count as unprobed. */
-static void
-due_probes_cancel(struct mu_state *state, uint32_t node_id)
-{
-    uint32_t kept = 0;
-
-    for (uint32_t i = 0; i < state->moves_count; i++) {
-        if (!is_probe_due(&state->moves[i], node_id)) {
-            state->moves[kept++] = state->moves[i];
-        }
-    }
-    state->moves_count = kept;
-}
-
 /* After a restart of all daemons, only the result of the source's probe reveals a migration. */
 void
 mu_apply_unreported_moves_end(struct mu_apply *apply, const struct mu_state_node *node)
@@ -270,7 +256,8 @@ mu_apply_unreported_moves_end(struct mu_apply *apply, const struct mu_state_node
     if (mu_state_level(state) < MU_FEATURE_UNREPORTED_SOURCE || !state->config) {
         return;
     }
-    due_probes_cancel(state, node->id);
+    /* A node that has ended runs nothing, and must not count as unprobed. */
+    MU_KEEP_IF(move, state->moves, state->moves_count, !is_probe_due(move, node->id));
     is_any = state->moves_count < moves_count;
     for (uint32_t i = 0; may_be_source && i < state->config->resources_count; i++) {
         if (is_unreported(state, node, i) &&
