@@ -63,7 +63,7 @@ mu_apply_node_reset(struct mu_apply *apply, struct mu_state_node *node)
             i++;
         }
     }
-    mu_apply_move_on_return(apply, node);
+    mu_apply_repeat_void_probes(apply, node);
     mu_state_forget_inactive(state, node->id);
     history = mu_state_get_node_history(state, node->id);
     if (!history) {

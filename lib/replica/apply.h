@@ -230,8 +230,8 @@ void mu_apply_moves_end(struct mu_apply *apply,
  * before the arrival, so it is probed there again. */
 void mu_apply_unreported_moves_end(struct mu_apply *apply, const struct mu_state_node *node);
 
-/* 'node' has connected or rejoined, so its voided probes that no longer run can be repeated. */
-void mu_apply_move_on_return(struct mu_apply *apply, const struct mu_state_node *node);
+/* Has the voided probes of 'node' repeated, unless they still run. The node must be reachable. */
+void mu_apply_repeat_void_probes(struct mu_apply *apply, const struct mu_state_node *node);
 
 /* Forgets what will be probed anew on a node whose daemon has restarted. */
 void mu_apply_node_reset(struct mu_apply *apply, struct mu_state_node *node);

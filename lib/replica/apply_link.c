@@ -408,7 +408,7 @@ node_history_reconcile(struct mu_apply *apply, struct mu_state_node *node,
     }
     if (is_node_history_current(node, up)) {
         mu_runner_resume(state, node);
-        mu_apply_move_on_return(apply, node);
+        mu_apply_repeat_void_probes(apply, node);
         return "its connection is restored";
     }
     mu_apply_link_disconnect(apply, node);

@@ -271,7 +271,7 @@ mu_apply_unreported_moves_end(struct mu_apply *apply, const struct mu_state_node
 }
 
 void
-mu_apply_move_on_return(struct mu_apply *apply, const struct mu_state_node *node)
+mu_apply_repeat_void_probes(struct mu_apply *apply, const struct mu_state_node *node)
 {
     struct mu_state *state = apply->state;
     const uint32_t count = state->moves_count;

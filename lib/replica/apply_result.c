@@ -429,12 +429,14 @@ static bool
 result_discard(struct mu_apply *apply, const struct mu_pending_op *flight,
                const struct mu_op_result *result)
 {
+    const struct mu_state_node *node = mu_state_find_node(apply->state, flight->node_id);
+    const bool is_former_probe = mu_former_agent_is_probe(apply->state, flight);
+
     if (result->rc == MU_RESULT_NOT_BEGUN) {
         mu_former_agent_abandon_probe(apply->state, flight);
     } else if (mu_hidden_on_result(apply, flight, result)) {
         /* The record was kept or forgotten. */
-    } else if (mu_former_agent_is_probe(apply->state, flight) &&
-               mu_former_agent_probe_found_inactive(result)) {
+    } else if (is_former_probe && mu_former_agent_probe_found_inactive(result)) {
         mu_former_agent_on_result(apply, flight, result);
     } else if (!mu_former_params_on_result(apply, flight, result) &&
                !is_late_probe(apply->state, flight)) {
@@ -443,6 +445,9 @@ result_discard(struct mu_apply *apply, const struct mu_pending_op *flight,
     mu_state_remove_pending_op(apply->state, flight->op_id);
     if (result->rc == MU_RESULT_NOT_BEGUN) {
         mu_apply_move_not_begun(apply->state, flight);
+    } else if (node && is_former_probe) {
+        /* The record of the configured agent stays, so no plan would probe here again. */
+        mu_apply_repeat_void_probes(apply, node);
     }
     mu_apply_touch(apply);
     return true;
