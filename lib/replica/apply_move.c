@@ -6,10 +6,9 @@
 #include <string.h>
 
 #include "base/array.h"
-#include "base/value.h"
 #include "model/discovery.h"
-#include "model/lookup.h"
 #include "replica/apply.h"
+#include "replica/earlier.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/former_agent.h"
@@ -166,16 +165,16 @@ allows_probe(const struct mu_state *state, const struct mu_state_node *node, uin
            !mu_discovery_is_disabled(state->config, primitive, node->name);
 }
 
-/* Returns whether 'primitive' can migrate, and 'node' still owes the result of its probe. */
+/* Returns whether 'primitive' might be migrating, and 'node' still owes the result of its probe. */
 static bool
-is_unreported(const struct mu_state *state, const struct mu_state_node *node, uint32_t primitive)
+is_unreported(const struct mu_state *state, const struct mu_state_node *node, uint32_t primitive,
+              struct mu_earlier_meta *allow_migrate)
 {
     const struct mu_config *config = state->config;
 
     return config->resources[primitive].kind == MU_RESOURCE_PRIMITIVE &&
            !mu_evidence_find_last_op(state, node->id, config->resources[primitive].id) &&
-           mu_value_bool(mu_lookup_meta(config, primitive, state->wall_ms, "allow-migrate"),
-                         false) &&
+           mu_earlier_was_meta_true(state, allow_migrate, config->resources[primitive].id) &&
            allows_probe(state, node, primitive);
 }
 
@@ -242,7 +241,27 @@ early_probes_void(struct mu_state *state, const struct mu_state_node *source, ui
     return is_any;
 }
 
-/* After a restart of all daemons, only the result of the source's probe reveals a migration. */
+/* After a restart of all daemons, only the result of the source's probe reveals a migration, which
+ * can have begun under an earlier configuration. Returns whether a result was voided. */
+static bool
+unreported_probes_void(struct mu_apply *apply, const struct mu_state_node *source)
+{
+    struct mu_state *state = apply->state;
+    struct mu_arena arena;
+    struct mu_earlier_meta allow_migrate = {.arena = &arena, .name = "allow-migrate"};
+    bool is_any = false;
+
+    mu_arena_init(&arena, apply->scratch->size_max);
+    for (uint32_t i = 0; i < state->config->resources_count; i++) {
+        if (is_unreported(state, source, i, &allow_migrate) &&
+            !is_known_active(state, state->config->resources[i].id)) {
+            is_any |= early_probes_void(state, source, i);
+        }
+    }
+    mu_arena_done(&arena);
+    return is_any;
+}
+
 void
 mu_apply_unreported_moves_end(struct mu_apply *apply, const struct mu_state_node *node)
 {
@@ -259,12 +278,7 @@ mu_apply_unreported_moves_end(struct mu_apply *apply, const struct mu_state_node
     /* A node that has ended runs nothing, and must not count as unprobed. */
     MU_KEEP_IF(move, state->moves, state->moves_count, !is_probe_due(move, node->id));
     is_any = state->moves_count < moves_count;
-    for (uint32_t i = 0; may_be_source && i < state->config->resources_count; i++) {
-        if (is_unreported(state, node, i) &&
-            !is_known_active(state, state->config->resources[i].id)) {
-            is_any |= early_probes_void(state, node, i);
-        }
-    }
+    is_any |= may_be_source && unreported_probes_void(apply, node);
     if (is_any) {
         mu_apply_touch(apply);
     }

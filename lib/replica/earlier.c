@@ -5,7 +5,9 @@
 
 #include "base/array.h"
 #include "base/text.h"
+#include "base/value.h"
 #include "doc/doc.h"
+#include "model/lookup.h"
 #include "replica/omission.h"
 #include "wire/delta.h"
 
@@ -125,4 +127,66 @@ mu_earlier_find_last(struct mu_arena *arena, const struct mu_state *state,
             }
         }
     }
+}
+
+/* Returns whether the elements of 'earlier' that contain 'name' are all in 'later', in order. */
+static bool
+are_elements_kept(const char *earlier, const char *later, const char *name,
+                  struct mu_arena *arena)
+{
+    const char *end = earlier;
+    const char *begin;
+
+    while (later && (begin = strstr(end, name))) {
+        end = begin + strcspn(begin, ">");
+        while (begin > earlier && *begin != '<') {
+            begin--;
+        }
+        later = strstr(later, mu_arena_strndup(arena, begin, (size_t)(end - begin)));
+    }
+    return later != NULL;
+}
+
+static void
+meta_read(const struct mu_state *state, struct mu_earlier_meta *meta)
+{
+    const struct mu_revisions *log = &state->revisions;
+    struct mu_arena *arena = meta->arena;
+    size_t budget = MU_EARLIER_SIZE_MAX + state->config_xml.size;
+    struct mu_span xml = state->config_xml;
+    const char *current = mu_arena_strndup(arena, (const char *)xml.data, xml.size);
+
+    meta->configs[meta->count++] = state->config;
+    for (uint32_t age = 1; age <= MU_EARLIER_RECENT_COUNT && age < log->count; age++) {
+        const struct mu_revision *revision = &log->items[log->count - 1 - age];
+
+        if (!mu_revision_has_content(state, revision) ||
+            mu_delta_apply(arena, xml, revision->delta, budget, &xml) < 0) {
+            break;
+        }
+        budget -= xml.size;
+        if (!are_elements_kept(mu_arena_strndup(arena, (const char *)xml.data, xml.size), current,
+                               meta->name, arena)) {
+            meta->configs[meta->count++] = mu_earlier_parse(arena, state, xml);
+        }
+    }
+}
+
+bool
+mu_earlier_was_meta_true(const struct mu_state *state, struct mu_earlier_meta *meta,
+                         const char *resource)
+{
+    if (meta->count == 0) {
+        meta_read(state, meta);
+    }
+    for (uint32_t i = 0; i < meta->count; i++) {
+        const uint32_t primitive = mu_state_find_primitive(meta->configs[i], resource);
+
+        if (primitive != MU_CONFIG_NONE &&
+            mu_value_bool(mu_lookup_meta(meta->configs[i], primitive, state->wall_ms, meta->name),
+                          false)) {
+            return true;
+        }
+    }
+    return false;
 }

@@ -42,4 +42,20 @@ struct mu_earlier_lookup {
 void mu_earlier_find_last(struct mu_arena *arena, const struct mu_state *state,
                           struct mu_earlier_lookup *lookups, size_t count);
 
+/* How many earlier revisions an operation that no daemon remembers is assumed to outlast. */
+enum { MU_EARLIER_RECENT_COUNT = 8 };
+
+/* The current configuration, and the recent ones in which a meta attribute was different. They are
+ * read at the first lookup, and only those that differ are parsed. */
+struct mu_earlier_meta {
+    struct mu_arena *arena; /* The caller sets the first two fields. */
+    const char *name;
+    const struct mu_config *configs[1 + MU_EARLIER_RECENT_COUNT];
+    uint32_t count;
+};
+
+/* Returns whether the attribute is true for the history 'resource' in one of them. */
+bool mu_earlier_was_meta_true(const struct mu_state *state, struct mu_earlier_meta *meta,
+                              const char *resource);
+
 #endif /* MU_REPLICA_EARLIER_H */

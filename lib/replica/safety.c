@@ -12,6 +12,7 @@
 #include "model/lookup.h"
 #include "model/params.h"
 #include "model/stateless.h"
+#include "replica/earlier.h"
 #include "replica/evidence.h"
 #include "replica/feature.h"
 #include "replica/former_agent.h"
@@ -1206,18 +1207,19 @@ arrival_find(const struct mu_state *state, const struct mu_state_node *node, boo
 static const struct mu_pending_op *
 unreported_migration_find(const struct mu_state *state)
 {
-    for (uint32_t i = 0; i < state->pending_ops_count; i++) {
-        const struct mu_pending_op *probe = &state->pending_ops[i];
+    struct mu_arena arena;
+    struct mu_earlier_meta allow_migrate = {.arena = &arena, .name = "allow-migrate"};
+    const struct mu_pending_op *found;
 
-        if (probe->task == MU_TASK_MONITOR && probe->op.interval_ms == 0 &&
-            mu_state_level(state) >= MU_FEATURE_UNREPORTED_MIGRATION &&
-            mu_value_bool(meta_of(state, mu_state_find_primitive(state->config, probe->op.resource),
-                                  "allow-migrate"),
-                          false)) {
-            return probe;
-        }
+    if (!state->config || mu_state_level(state) < MU_FEATURE_UNREPORTED_MIGRATION) {
+        return NULL;
     }
-    return NULL;
+    mu_arena_init(&arena, SCRATCH_SIZE_MAX);
+    found = MU_FIND(probe, state->pending_ops, state->pending_ops_count,
+                    probe->task == MU_TASK_MONITOR && probe->op.interval_ms == 0 &&
+                        mu_earlier_was_meta_true(state, &allow_migrate, probe->op.resource));
+    mu_arena_done(&arena);
+    return found;
 }
 
 static bool
