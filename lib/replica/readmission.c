@@ -6,6 +6,7 @@
 #include "replica/feature.h"
 #include "replica/fence.h"
 #include "replica/grace.h"
+#include "replica/remotes.h"
 
 static const char CAUSE[] = "fencing was disabled";
 
@@ -18,6 +19,20 @@ cancel_fencing(struct mu_apply *apply, struct mu_state_node *node)
     (void)mu_state_set_attribute(apply->state, node, MU_DEVICE_REQUESTED_ACTION, NULL);
 }
 
+/* An unclean member tries no connection, and might be the only one that reaches a remote node. */
+static void
+retry_unreachable_remotes(struct mu_apply *apply)
+{
+    for (uint32_t i = 0; i < apply->state->nodes_count; i++) {
+        struct mu_state_node *node = &apply->state->nodes[i];
+
+        if (mu_remotes_is_unreachable(node)) {
+            cancel_fencing(apply, node);
+            mu_apply_link_try_again(apply, node, CAUSE);
+        }
+    }
+}
+
 static void
 readmit_member(struct mu_apply *apply, struct mu_state_node *node)
 {
@@ -26,6 +41,7 @@ readmit_member(struct mu_apply *apply, struct mu_state_node *node)
     mu_apply_node_state(apply, node, MU_NODE_STATE_PENDING, CAUSE);
     node->grace_until_ms = apply->state->time_ms + mu_grace_daemon_ms(apply->state);
     mu_apply_add(apply, MU_OUTCOME_READMITTED)->node_id = node->id;
+    retry_unreachable_remotes(apply);
 }
 
 void
