@@ -11,8 +11,8 @@
 static const char DETAILS[] =
     "alerts constraints fencing-topology op_defaults operations tags utilization";
 
-/* These define guest nodes, or keep the cluster away from a resource. */
-static const char KEPT_META[] = "clone-max clone-node-max container globally-unique "
+/* These define guest nodes, say where instances might be, or keep the cluster away from them. */
+static const char KEPT_META[] = "allow-migrate clone-max clone-node-max container globally-unique "
                                 "is-managed maintenance remote-addr remote-node remote-port";
 
 static bool

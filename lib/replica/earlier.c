@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/digest.h"
 #include "base/text.h"
 #include "base/value.h"
 #include "doc/doc.h"
@@ -129,22 +130,23 @@ mu_earlier_find_last(struct mu_arena *arena, const struct mu_state *state,
     }
 }
 
-/* Returns whether the elements of 'earlier' that contain 'name' are all in 'later', in order. */
-static bool
-are_elements_kept(const char *earlier, const char *later, const char *name,
-                  struct mu_arena *arena)
+/* Returns a digest of the elements in 'xml' that contain 'name', or zeros if there are none. */
+static struct mu_digest
+elements_digest(struct mu_arena *arena, struct mu_span xml, const char *name)
 {
-    const char *end = earlier;
+    const char *text = mu_arena_strndup(arena, (const char *)xml.data, xml.size);
+    const char *end = text;
     const char *begin;
+    struct mu_digest digest = {0};
 
-    while (later && (begin = strstr(end, name))) {
+    while ((begin = strstr(end, name))) {
         end = begin + strcspn(begin, ">");
-        while (begin > earlier && *begin != '<') {
+        while (begin > text && *begin != '<') {
             begin--;
         }
-        later = strstr(later, mu_arena_strndup(arena, begin, (size_t)(end - begin)));
+        digest = mu_digest_join(digest, mu_digest_of(begin, (size_t)(end - begin)));
     }
-    return later != NULL;
+    return digest;
 }
 
 static void
@@ -154,19 +156,21 @@ meta_read(const struct mu_state *state, struct mu_earlier_meta *meta)
     struct mu_arena *arena = meta->arena;
     size_t budget = MU_EARLIER_SIZE_MAX + state->config_xml.size;
     struct mu_span xml = state->config_xml;
-    const char *current = mu_arena_strndup(arena, (const char *)xml.data, xml.size);
+    const struct mu_digest current = elements_digest(arena, xml, meta->name);
 
     meta->configs[meta->count++] = state->config;
     for (uint32_t age = 1; age <= MU_EARLIER_RECENT_COUNT && age < log->count; age++) {
         const struct mu_revision *revision = &log->items[log->count - 1 - age];
+        struct mu_digest earlier;
 
         if (!mu_revision_has_content(state, revision) ||
             mu_delta_apply(arena, xml, revision->delta, budget, &xml) < 0) {
             break;
         }
         budget -= xml.size;
-        if (!are_elements_kept(mu_arena_strndup(arena, (const char *)xml.data, xml.size), current,
-                               meta->name, arena)) {
+        earlier = elements_digest(arena, xml, meta->name);
+        if (!mu_digest_is_equal(earlier, current) &&
+            !mu_digest_is_equal(earlier, (struct mu_digest){0})) {
             meta->configs[meta->count++] = mu_earlier_parse(arena, state, xml);
         }
     }

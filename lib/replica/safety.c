@@ -1263,7 +1263,7 @@ mu_safety_may_leave(const struct mu_state *state,
 {
     const char *unseen = unseen_find(state, node);
     const char *arrival = arrival_find(state, node, true);
-    const struct mu_pending_op *probe = unreported_migration_find(state);
+    const struct mu_pending_op *probe;
     const struct mu_state_node_history *history = mu_state_node_history(state, node->id);
 
     for (uint32_t i = 0; i < state->pending_ops_count; i++) {
@@ -1300,6 +1300,7 @@ mu_safety_may_leave(const struct mu_state *state,
         mu_errbuf_set(err, "resource \"%s\" might have migrated to the node", arrival);
         return false;
     }
+    probe = unreported_migration_find(state);
     if (probe) {
         mu_errbuf_set(err,
                       "resource \"%s\" is still being probed on another node, and might be "
