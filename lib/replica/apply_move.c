@@ -165,6 +165,14 @@ allows_probe(const struct mu_state *state, const struct mu_state_node *node, uin
            !mu_discovery_is_disabled(state->config, primitive, node->name);
 }
 
+/* A start has waited for all probes, and the state has recorded every migration since. */
+static bool
+was_started(const struct mu_state *state, const char *resource)
+{
+    return MU_ANY(duration, state->durations, state->durations_count,
+                  duration->task == MU_TASK_START && strcmp(duration->name, resource) == 0);
+}
+
 /* Returns whether 'primitive' might be migrating, and 'node' still owes the result of its probe. */
 static bool
 is_unreported(const struct mu_state *state, const struct mu_state_node *node, uint32_t primitive,
@@ -175,22 +183,23 @@ is_unreported(const struct mu_state *state, const struct mu_state_node *node, ui
     return config->resources[primitive].kind == MU_RESOURCE_PRIMITIVE &&
            !mu_evidence_find_last_op(state, node->id, config->resources[primitive].id) &&
            mu_earlier_was_meta_true(state, allow_migrate, config->resources[primitive].id) &&
+           !was_started(state, config->resources[primitive].id) &&
            allows_probe(state, node, primitive);
+}
+
+static bool
+is_active_on(const struct mu_state *state, uint32_t node_id, const char *resource)
+{
+    const struct mu_state_history *row = mu_evidence_find_last_op(state, node_id, resource);
+
+    return row && mu_evidence_get_activity(state, row) == MU_HOLD_YES &&
+           !mu_evidence_is_failure(row);
 }
 
 static bool
 is_known_active(const struct mu_state *state, const char *resource)
 {
-    for (uint32_t i = 0; i < state->nodes_count; i++) {
-        const struct mu_state_history *row =
-            mu_evidence_find_last_op(state, state->nodes[i].id, resource);
-
-        if (row && mu_evidence_get_activity(state, row) == MU_HOLD_YES &&
-            !mu_evidence_is_failure(row)) {
-            return true;
-        }
-    }
-    return false;
+    return MU_ANY(node, state->nodes, state->nodes_count, is_active_on(state, node->id, resource));
 }
 
 /* A move from a node to itself stands for a probe that must be repeated there. */
@@ -207,9 +216,21 @@ is_probe_void(const struct mu_state *state, uint32_t node_id, const char *resour
                   is_probe_due(move, node_id) && strcmp(move->resource, resource) == 0);
 }
 
+/* A voided probe counts after all if it has found the resource, or if none could replace it. */
+static bool
+must_keep_result(const struct mu_state *state, const struct mu_state_node *node,
+                 const char *resource)
+{
+    const uint32_t primitive = mu_state_find_primitive(state->config, resource);
+
+    return primitive != MU_CONFIG_NONE &&
+           (is_active_on(state, node->id, resource) || !allows_probe(state, node, primitive));
+}
+
 /* Voids the probes that have not found 'primitive' beside 'source', or are still running. Returns
  * whether there was a result among them. A remote node without a connection keeps its result until
- * it returns, because an unprobed node would block the start of every resource. */
+ * it returns, because an unprobed node would block the start of every resource. If the resource is
+ * banned from that node, it does not wait for the return. */
 static bool
 early_probes_void(struct mu_state *state, const struct mu_state_node *source, uint32_t primitive)
 {
@@ -231,11 +252,11 @@ early_probes_void(struct mu_state *state, const struct mu_state_node *source, ui
         } else if (!row || strcmp(row->op.name, "monitor") != 0 ||
                    mu_evidence_get_activity(state, row) != MU_HOLD_NO) {
             continue;
-        } else if (state->nodes[i].is_remote && state->nodes[i].executor_id == 0) {
+        } else if (!state->nodes[i].is_remote || state->nodes[i].executor_id != 0) {
+            is_any |= target_forget(state, id, resource);
+        } else if (!mu_discovery_is_banned(state->config, primitive, state->nodes[i].name)) {
             move_add(state, id, id, resource);
             is_any = true;
-        } else {
-            is_any |= target_forget(state, id, resource);
         }
     }
     return is_any;
@@ -315,11 +336,17 @@ mu_apply_move_on_result(struct mu_apply *apply, const struct mu_state_node *node
 {
     const bool may_still_run =
         ended->task == MU_TASK_MIGRATE_TO && may_outlast_result(apply->state, node, body);
-    const bool is_void =
-        ended->task == MU_TASK_MONITOR && ended->op.interval_ms == 0 &&
-        mu_state_level(apply->state) >= MU_FEATURE_UNREPORTED_SOURCE &&
-        is_probe_void(apply->state, node->id, ended->op.resource);
+    bool is_void = ended->task == MU_TASK_MONITOR && ended->op.interval_ms == 0 &&
+                   mu_state_level(apply->state) >= MU_FEATURE_UNREPORTED_SOURCE &&
+                   is_probe_void(apply->state, node->id, ended->op.resource);
 
+    if (is_void && must_keep_result(apply->state, node, ended->op.resource)) {
+        MU_KEEP_IF(move, apply->state->moves, apply->state->moves_count,
+                   !is_probe_due(move, node->id) ||
+                       strcmp(move->resource, ended->op.resource) != 0);
+        mu_apply_touch(apply);
+        is_void = false;
+    }
     if (body->has_moved && !may_still_run) {
         unknown_move_add(apply->state, node, ended->op.resource);
     }
