@@ -1,7 +1,8 @@
 <configuration>
   <crm_config>
     <cluster_property_set id="options">
-      <nvpair id="o2" name="enable-startup-probes" value="false"/><nvpair id="option" name="stonith-enabled" value="true"/>
+      <nvpair id="o2" name="enable-startup-probes" value="false"/>
+      <nvpair id="option" name="stonith-enabled" value="true"/>
     </cluster_property_set>
   </crm_config>
   <nodes/>

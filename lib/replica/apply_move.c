@@ -229,8 +229,8 @@ must_keep_result(const struct mu_state *state, const struct mu_state_node *node,
 
 /* Voids the probes that have not found 'primitive' beside 'source', or are still running. Returns
  * whether there was a result among them. A remote node without a connection keeps its result until
- * it returns, because an unprobed node would block the start of every resource. If the resource is
- * banned from that node, it does not wait for the return. */
+ * it returns, because an unprobed node would block the start of every resource. A ban from that
+ * node changes nothing, because it can be newer than the migration. */
 static bool
 early_probes_void(struct mu_state *state, const struct mu_state_node *source, uint32_t primitive)
 {
@@ -252,11 +252,11 @@ early_probes_void(struct mu_state *state, const struct mu_state_node *source, ui
         } else if (!row || strcmp(row->op.name, "monitor") != 0 ||
                    mu_evidence_get_activity(state, row) != MU_HOLD_NO) {
             continue;
-        } else if (!state->nodes[i].is_remote || state->nodes[i].executor_id != 0) {
-            is_any |= target_forget(state, id, resource);
-        } else if (!mu_discovery_is_banned(state->config, primitive, state->nodes[i].name)) {
+        } else if (state->nodes[i].is_remote && state->nodes[i].executor_id == 0) {
             move_add(state, id, id, resource);
             is_any = true;
+        } else {
+            is_any |= target_forget(state, id, resource);
         }
     }
     return is_any;
