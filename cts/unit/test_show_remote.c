@@ -394,6 +394,27 @@ START_TEST(an_operation_in_flight_names_its_resource)
 }
 END_TEST
 
+START_TEST(a_service_is_unknown_while_the_cluster_waits_for_a_missing_node)
+{
+    configure("", "<primitive id='unseen' class='lsb' type='x'/>");
+    node_named("n3")->state = MU_NODE_STATE_UNKNOWN;
+    for (int is_waiting = 1; is_waiting >= 0; is_waiting--) {
+        json_t *status;
+        const json_t *resource;
+
+        state.quorate_since_ms = state.time_ms - MU_STATE_UNSEEN_GRACE_MS + is_waiting;
+        status = status_get();
+        resource = mu_field_find(json_object_get(status, "resources"), "id", "unseen");
+        ck_assert_str_eq(mu_field_text(resource, "state"), is_waiting ? "unknown" : "stopped");
+        if (is_waiting) {
+            assert_has(render(status, false), "possibly down: ");
+            assert_has(render(status, false), "unknown: it might be running, but is not probed");
+        }
+        json_decref(status);
+    }
+}
+END_TEST
+
 START_TEST(a_service_is_unknown_until_the_remote_nodes_have_been_connected)
 {
     struct mu_status_context context;
@@ -402,6 +423,7 @@ START_TEST(a_service_is_unknown_until_the_remote_nodes_have_been_connected)
 
     configure("", "<primitive id='unseen' class='lsb' type='x'/>");
     node_named("n3")->state = MU_NODE_STATE_UNKNOWN;
+    state.quorate_since_ms = state.time_ms - MU_STATE_UNSEEN_GRACE_MS;
     lose(WORKERS, WORKERS, MU_NODE_STATE_UNKNOWN);
     for (int has_run = 1; has_run >= 0; has_run--) {
         node_named(worker(WORKERS))->has_run = has_run;
@@ -658,6 +680,7 @@ main(void)
     tcase_add_test(tcase, the_cause_of_a_past_fencing_is_marked_as_past);
     tcase_add_test(tcase, a_member_that_takes_a_connection_is_running);
     tcase_add_test(tcase, an_operation_in_flight_names_its_resource);
+    tcase_add_test(tcase, a_service_is_unknown_while_the_cluster_waits_for_a_missing_node);
     tcase_add_test(tcase, a_service_is_unknown_until_the_remote_nodes_have_been_connected);
     tcase_add_test(tcase, the_summary_of_self_fencing_covers_remote_nodes);
     tcase_add_loop_test(tcase, maintenance_is_named_as_the_cause_of_a_disarmed_node, 0, 2);

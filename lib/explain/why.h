@@ -172,7 +172,11 @@ const char *mu_why_node(const struct mu_why *why, uint32_t node);
  * cluster started. */
 bool mu_why_has_unseen_remote(const struct mu_status *status);
 
-/* Returns whether 'before' is recorded nowhere, but is of a kind that such a node could run. */
+/* Returns why a resource without a record might be running just after the cluster has started, or
+ * null. */
+const char *mu_why_unseen(const struct mu_snapshot *snapshot);
+
+/* Returns whether 'before' is recorded nowhere, but is of a kind to which that applies. */
 bool mu_why_might_run_unseen(const struct mu_config *config,
                              const struct mu_plan_placement *before);
 

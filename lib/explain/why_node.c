@@ -20,6 +20,23 @@ mu_why_has_unseen_remote(const struct mu_status *status)
                   is_unseen_remote(node) && node->expected != MU_EXPECTED_DOWN);
 }
 
+const char *
+mu_why_unseen(const struct mu_snapshot *snapshot)
+{
+    const struct mu_status *status = snapshot->status;
+    const struct mu_config_options *options = &snapshot->config->options;
+
+    if (mu_why_has_unseen_remote(status)) {
+        return "it might be running on a remote node that has not been connected yet";
+    }
+    /* The coordinator makes no plan during this wait, so even the members are not probed. */
+    return snapshot->is_quorate && options->fencing_enabled && options->startup_fencing &&
+                   MU_ANY(node, status->nodes, status->nodes_count,
+                          !node->is_remote && node->is_member_unknown && node->is_held)
+               ? "it might be running, but is not probed while the cluster waits for a node to join"
+               : NULL;
+}
+
 bool
 mu_why_might_run_unseen(const struct mu_config *config, const struct mu_plan_placement *before)
 {

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "base/time.h"
 #include "base/vec.h"
+#include "explain/why.h"
 #include "job/lost.h"
 #include "model/device.h"
 #include "model/lease.h"
@@ -849,7 +850,8 @@ remedy_of(const struct report *report, const struct mu_tree_item *instance)
         return mu_text_make(report->arena, "waiting for the fencing of %s",
                             nodes[instance->nodes[0]].name);
     }
-    if (instance->is_unseen && !instance->is_blocked) {
+    if (instance->is_unseen && !instance->is_blocked &&
+        mu_why_has_unseen_remote(report->sight->snapshot->status)) {
         return mu_text_make(report->arena, "%s%sthe remote nodes are connected and probed",
                             report->wait ? report->wait : "", report->wait ? "; then " : "");
     }

@@ -117,7 +117,7 @@ instance_state_reason(const struct build *build, const struct mu_tree_item *item
     bool is_there = MU_ANY(other, item->nodes, item->nodes_count, *other == after->node);
 
     if (item->is_unseen) {
-        return "it might be running on a remote node that has not been connected yet";
+        return mu_why_unseen(build->snapshot);
     }
     if (after->reason && (!item->is_duplicated || item->is_blocked)) {
         return after->reason;
@@ -249,7 +249,7 @@ instances_make(struct build *build)
     struct mu_tree_item **known =
         mu_arena_new(build->arena, struct mu_tree_item *, (size_t)end + 1);
     const struct steps steps = action_chains_make(build);
-    bool has_unseen = mu_why_has_unseen_remote(build->snapshot->status);
+    bool has_unseen = mu_why_unseen(build->snapshot) != NULL;
 
     tree->instances = mu_arena_new(build->arena, struct mu_tree_item *, (size_t)before_count + 1);
     for (uint32_t i = 0, next; i < before_count; i = next) {

@@ -57,7 +57,7 @@ struct mu_tree_item {
     bool is_duplicated;      /* A primitive is known to run on several nodes. */
     bool is_unknown;         /* A primitive was last seen on an unclean node. */
     bool is_held;      /* A primitive was last seen only on nodes that are being connected again. */
-    bool is_unseen;    /* A primitive might run on a remote node that has not been connected yet. */
+    bool is_unseen;    /* A primitive has no record, but might run; see mu_why_unseen(). */
     bool is_stranded;  /* A managed primitive was last seen only on nodes that are offline and
                           not unclean, as in a failed guest. */
     bool needs_member; /* A group member stays stopped because the preceding one does. */

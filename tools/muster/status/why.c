@@ -51,7 +51,7 @@ struct answer {
     struct mu_why_waits waits;
     uint32_t node; /* Asked for, or MU_PLAN_NONE. */
     bool is_about_one;
-    bool has_unseen_remote;
+    const char *unseen; /* As mu_why_unseen() returns it. */
     struct mu_text_buffer text;
     json_t *json;    /* Array of instances, actions or nodes. */
     json_t *status;  /* The daemon's reply to "status"; null: not read. */
@@ -181,13 +181,11 @@ write_heading(struct answer *answer, uint32_t instance, json_t *object)
     const char *is = place_text(answer, role, node);
     const char *will_be = place_text(answer, wanted, wanted_node);
 
-    if (answer->has_unseen_remote && before && mu_why_might_run_unseen(answer->config, before)) {
+    if (answer->unseen && before && mu_why_might_run_unseen(answer->config, before)) {
         role = NULL;
         mu_text_buffer_add(&answer->text,
-                           "%s (%s): Unknown\n"
-                           "  it might be running on a remote node that has not been connected "
-                           "yet\n  the plan below assumes that it is stopped\n",
-                           id, agent_text(answer, instance));
+                           "%s (%s): Unknown\n  %s\n  the plan below assumes that it is stopped\n",
+                           id, agent_text(answer, instance), answer->unseen);
     } else {
         mu_text_buffer_add(&answer->text, "%s (%s): %s%s%s%s\n", id, agent_text(answer, instance),
                            place_text(answer, progress_text(before, role), node),
@@ -1163,7 +1161,7 @@ mu_muster_why_run(struct mu_tool *tool, int argc, char **argv)
     answer.snapshot = snapshot;
     answer.config = snapshot->config;
     answer.why = (struct mu_why){&tool->arena, answer.snapshot, answer.plan};
-    answer.has_unseen_remote = mu_why_has_unseen_remote(snapshot->status);
+    answer.unseen = mu_why_unseen(snapshot);
     answer.waits = mu_why_waits_look(&answer.why);
     mu_text_buffer_init(&answer.text, &tool->arena);
     answer.json = json_array();
