@@ -391,6 +391,9 @@ class TextTest(OnFile):
         self.good("configure", "delete", "apart")
         self.load(f"primitive d {DUMMY} {MONITOR}\nprimitive e {DUMMY} {MONITOR}\ngroup both d e")
         self.assertIn('"split" cannot be obeyed', self.load("colocation split -inf: d e"))
+        self.good("configure", "delete", "split")
+        self.assertNotIn("cannot be obeyed", self.load("colocation far -inf: b a"))
+        self.assertIn('"split" cannot be obeyed', self.load("colocation split -inf: d e"))
 
     @needs_agents
     def test_commands_warn_as_loading_does(self):

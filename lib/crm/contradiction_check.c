@@ -18,13 +18,13 @@ is_mandatory_colocation(const struct mu_config_colocation *one)
            !one->node_attribute && abs(one->score) >= MU_SCORE_INFINITY;
 }
 
-/* The direction is irrelevant: two resources either share a node or do not. Returns whether it has
- * found a conflict. */
-static bool
+/* The direction is irrelevant: two resources either share a node or do not. Returns, by colocation,
+ * whether a warning names it. */
+static const bool *
 colocations_check(const struct mu_config *config, struct mu_report *report)
 {
     struct mu_index pairs;
-    bool has_conflict = false;
+    bool *is_reported = mu_arena_new(report->arena, bool, (size_t)config->colocations_count + 1);
 
     mu_index_init(&pairs, report->arena);
     for (uint32_t i = 0; i < config->colocations_count; i++) {
@@ -49,10 +49,10 @@ colocations_check(const struct mu_config *config, struct mu_report *report)
                               "them apart; remove one of the constraints",
                               other->id, one->id, config->resources[one->dependent].id,
                               config->resources[one->primary].id);
-            has_conflict = true;
+            is_reported[i] = is_reported[other - config->colocations] = true;
         }
     }
-    return has_conflict;
+    return is_reported;
 }
 
 static bool
@@ -66,7 +66,7 @@ is_single(const struct mu_config *config, uint32_t resource)
 
 /* A chain ends at a clone, because two resources can be with different instances. */
 static void
-chains_check(const struct mu_config *config, struct mu_report *report)
+chains_check(const struct mu_config *config, const bool *is_reported, struct mu_report *report)
 {
     uint32_t *links = mu_union_find_new(report->arena, config->resources_count);
 
@@ -89,7 +89,8 @@ chains_check(const struct mu_config *config, struct mu_report *report)
     for (uint32_t i = 0; i < config->colocations_count; i++) {
         const struct mu_config_colocation *one = &config->colocations[i];
 
-        if (is_mandatory_colocation(one) && one->score < 0 && one->dependent != one->primary &&
+        if (!is_reported[i] && is_mandatory_colocation(one) && one->score < 0 &&
+            one->dependent != one->primary &&
             mu_union_find_get(links, one->dependent) == mu_union_find_get(links, one->primary)) {
             mu_report_warning(
                 report, NULL, one->id,
@@ -135,8 +136,6 @@ orders_check(const struct mu_config *config, struct mu_report *report)
 void
 mu_contradiction_check_constraints(const struct mu_config *config, struct mu_report *report)
 {
-    if (!colocations_check(config, report)) {
-        chains_check(config, report);
-    }
+    chains_check(config, colocations_check(config, report), report);
     orders_check(config, report);
 }
