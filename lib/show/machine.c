@@ -148,7 +148,8 @@ certificate_diagnose(struct mu_arena *arena, const char *node, long long days)
         .severity = MU_SEVERITY_NOTICE,
         .object = "web console",
         .node = node,
-        .message = days > 0 ? mu_text_make(arena, "its certificate expires within %lld days", days)
+        .message = days > 0 ? mu_text_make(arena, "its certificate expires within %lld day%s", days,
+                                           days == 1 ? "" : "s")
                             : "its certificate has expired",
         .remedies.advice =
             "to renew a self-signed certificate, run \"muster cluster web enable\" on that node; otherwise, replace the file and restart muster-web"};
