@@ -85,6 +85,8 @@ compare_digest(struct mu_sim *sim, uint32_t node, const struct mu_state *state)
     for (uint32_t i = 0; i < state->members_count; i++) {
         key = mix(key, state->members[i].incarnation);
     }
+    /* After a skipped message, the same position follows other messages. */
+    key = mix(key, mu_sim_ring_branch(sim, node, self->ring_number));
     slot = &sim->checks.digests[key % MU_CHECK_DIGESTS];
     mu_arena_reset(&sim->checks.scratch);
     digest = mu_state_digest(state, &sim->checks.scratch);

@@ -35,6 +35,7 @@ struct mu_sim_totem {
     uint32_t entries_count, entries_capacity;
     uint32_t received[MU_SIM_NODES_MAX +
                       1]; /* How many entries each member has had. */
+    uint32_t branches[MU_SIM_NODES_MAX + 1]; /* See mu_sim_ring_branch(). */
     bool is_quorate[MU_SIM_NODES_MAX +
                     1]; /* As votequorum of each member says. */
 };

@@ -153,6 +153,7 @@ recover(struct mu_sim *sim, struct mu_sim_totem *totem, uint32_t mask)
         for (uint32_t node = 1; node < NODES; node++) {
             if ((mask >> node & 1) && totem->received[node] <= k &&
                 mu_sim_cpg_is_active(&sim->ring.nodes[node])) {
+                totem->branches[node] = has_hole ? mask : 0;
                 mu_sim_cpg_deliver(sim, node, totem, k);
             }
         }
@@ -688,6 +689,17 @@ mu_sim_ring_number(const struct mu_sim *sim, uint32_t node)
     const struct mu_sim_totem *shown = sim->ring.nodes[node].shown;
 
     return shown ? shown->number : 0;
+}
+
+uint32_t
+mu_sim_ring_branch(const struct mu_sim *sim, uint32_t node, uint64_t number)
+{
+    const struct mu_sim_totem *totem = sim->ring.newest;
+
+    while (totem && totem->number != number) {
+        totem = totem->older;
+    }
+    return totem ? totem->branches[node] : 0;
 }
 
 bool

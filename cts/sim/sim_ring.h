@@ -154,4 +154,8 @@ uint64_t mu_sim_ring_newest(const struct mu_sim *sim);
 uint64_t mu_sim_ring_find(const struct mu_sim *sim, uint32_t node,
                           struct mu_ring_id id);
 
+/* When a ring splits, a partition can skip a message of another and still deliver its own. Returns
+ * the nodes of the partition if 'node' has done that in the ring 'number', and otherwise 0. */
+uint32_t mu_sim_ring_branch(const struct mu_sim *sim, uint32_t node, uint64_t number);
+
 #endif /* MU_SIM_RING_H */
