@@ -55,6 +55,7 @@ PATIENCE_S = 10
 # A standby that does not replicate after this time gets a new copy.
 OVERDUE_S = 40
 RECOVERY_S = 400
+HEALTHY_ATTEMPTS = 5
 # The commands are drawn from a shuffled deck, so that a short run has every kind too.
 DECK = {"apply-old": 3, "apply-new": 2, "rollback-last": 2, "rollback-old": 3, "drain": 2,
         "online": 1, "maintenance": 1, "end-maintenance": 1, "stop": 2, "start": 1, "move": 1,
@@ -317,6 +318,20 @@ class Operator:
         self.save()
         log(f"primary {database.find_primary()} has all {len(database.acknowledged())} rows")
 
+    def list_unaccepted(self) -> list[str]:
+        # Most maintenance lasts until the end of its round.
+        return [kind for kind in DECK if kind != "end-maintenance" and not self.results[kind, "accepted"]]
+
+    def repeat_unaccepted(self) -> None:
+        """Faults can make the cluster rightly refuse every move, so try again on a healthy one."""
+        for kind in self.list_unaccepted():
+            for _ in range(HEALTHY_ATTEMPTS):
+                self.deck.append(kind)
+                self.command()
+                self.recover()
+                if self.results[kind, "accepted"]:
+                    break
+
     def soak(self, commands: int) -> None:
         for number in range(commands):
             is_first = number % ROUND_COMMANDS == 0
@@ -326,10 +341,9 @@ class Operator:
                 self.fault()
             self.command()
         self.recover()
-        # Most maintenance lasts until the end of its round.
-        if unused := [kind for kind in DECK
-                      if kind != "end-maintenance" and not self.results[kind, "accepted"]]:
-            raise LabError(f"never accepted: {', '.join(unused)}; use more --commands")
+        self.repeat_unaccepted()
+        if unused := self.list_unaccepted():
+            raise LabError(f"never accepted, even by a healthy cluster: {', '.join(unused)}")
         if 2 * sum(self.results[kind, "accepted"] for kind in DECK) < commands:
             raise LabError("most commands were refused")
         for event in "commands followed by writes", "replication breaks", "power cuts":
