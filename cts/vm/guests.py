@@ -122,10 +122,13 @@ class Guest:
         with self.connect("shell", WAIT_S) as link:
             print(base64.b64encode(command.encode()).decode(), file=link, flush=True)
             output = ""
-            for line in link:
-                if line.startswith("@@ "):
-                    return int(line[3:]), output.strip()
-                output += line
+            try:
+                for line in link:
+                    if line.startswith("@@ "):
+                        return int(line[3:]), output.strip()
+                    output += line
+            except TimeoutError as error:
+                raise TimeoutError(f"guest {self.node} did not finish within {WAIT_S} s: {command}") from error
         raise EOFError(f"guest {self.node} was powered off during: {command}")
 
     def monitor(self, kind: str, seconds: float) -> TextIO:
