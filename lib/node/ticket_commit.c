@@ -107,8 +107,18 @@ static void
 commit_finish(struct mu_core *core, struct mu_outbox_entry *entry, int error, const char *text)
 {
     const struct mu_body_request change = change_decode(core, entry);
+    const bool needs_undo =
+        error != 0 && entry->ticket.stage == MU_TICKET_STAGE_COMMIT && entry->ticket.undo;
 
-    if (error != 0 && entry->ticket.stage != MU_TICKET_STAGE_CHANGE) {
+    /* The other request can be an older one that was delayed, and whose client has given up. */
+    if (error == 0 && entry->ticket.stage == MU_TICKET_STAGE_COMMIT &&
+        mu_ticket_is_reversed(&core->state, &change, &core->scratch)) {
+        error = -ECANCELED;
+        text = mu_text_make(&core->scratch,
+                            "the change of ticket \"%s\" is not in effect: another request has "
+                            "reversed it; check the ticket, and repeat the command if necessary",
+                            change.name);
+    } else if (error != 0 && entry->ticket.stage != MU_TICKET_STAGE_CHANGE) {
         text = failure_describe(
             &core->scratch, &entry->ticket, change.name,
             error == -ETIMEDOUT ? "timed out waiting for the disks of a majority of nodes" : text);
@@ -118,7 +128,7 @@ commit_finish(struct mu_core *core, struct mu_outbox_entry *entry, int error, co
                         &(struct mu_request){.client = entry->client, .request = change.request},
                         error, text);
     }
-    if (error != 0 && entry->ticket.stage == MU_TICKET_STAGE_COMMIT && entry->ticket.undo) {
+    if (needs_undo) {
         undo_start(core, entry);
     } else {
         entry->is_done = true;

@@ -251,3 +251,26 @@ mu_ticket_find_undo(const struct mu_state *state, const struct mu_body_request *
     }
     return is_usable(&wanted) && !is_usable(&former) ? "standby" : NULL;
 }
+
+bool
+mu_ticket_is_reversed(const struct mu_state *state, const struct mu_body_request *body,
+                      struct mu_arena *arena)
+{
+    const struct mu_status_ticket *found = ticket_find(state, body->name);
+    const struct mu_status_ticket current =
+        found ? *found : (struct mu_status_ticket){.id = body->name};
+    struct mu_status_ticket wanted = current;
+    struct mu_errbuf err;
+
+    if (strcmp(body->value, "forget") == 0) {
+        return current.is_granted;
+    }
+    if (mu_ticket_edit(arena, &wanted, body->value, body->wall_ms, &err) < 0) {
+        return false;
+    }
+    /* A grant by booth can end without another change, because its lease expires. */
+    if (wanted.is_granted && !current.is_granted) {
+        return mu_ticket_expiry_s(&wanted) == INT64_MAX;
+    }
+    return wanted.is_granted != current.is_granted || wanted.is_standby != current.is_standby;
+}

@@ -36,6 +36,11 @@ MU_NODISCARD int mu_ticket_apply(struct mu_apply *apply, const struct mu_body_re
 const char *mu_ticket_find_undo(const struct mu_state *state, const struct mu_body_request *body,
                                 struct mu_arena *arena);
 
+/* Returns whether the applied 'body' is no longer in effect, because another change has granted,
+ * revoked, or changed the standby of its ticket since. */
+bool mu_ticket_is_reversed(const struct mu_state *state, const struct mu_body_request *body,
+                           struct mu_arena *arena);
+
 /* Returns whether the members accept a write barrier. Releases before 0.4 need a configuration. */
 bool mu_ticket_supports_barrier(const struct mu_state *state);
 
