@@ -9,8 +9,8 @@
  * writes its tickets before any job update (storage.c), and a cold start uses the disk with the
  * newest update. A grant is also preceded by a barrier, so that full disks start no resource.
  *
- * Invariants: a change is acknowledged only when its barrier is committed, and only if it is still
- * in effect then. A grant whose barrier fails is withdrawn. */
+ * Invariants: a change is acknowledged only when its barrier is committed, unless it has been
+ * reversed by then (mu_ticket_is_reversed()). A grant whose barrier fails is withdrawn. */
 
 #include "node/core.h"
 

@@ -36,8 +36,8 @@ MU_NODISCARD int mu_ticket_apply(struct mu_apply *apply, const struct mu_body_re
 const char *mu_ticket_find_undo(const struct mu_state *state, const struct mu_body_request *body,
                                 struct mu_arena *arena);
 
-/* Returns whether the applied 'body' is no longer in effect, because another change has granted,
- * revoked, or changed the standby of its ticket since. */
+/* Returns whether another change has reversed the applied 'body'. The grant of a ticket that has
+ * booth's attribute "expires" never counts as reversed. */
 bool mu_ticket_is_reversed(const struct mu_state *state, const struct mu_body_request *body,
                            struct mu_arena *arena);
 
